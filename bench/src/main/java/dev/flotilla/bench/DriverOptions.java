@@ -80,10 +80,11 @@ final class DriverOptions {
 
   /** Rejects a workload whose operations the protocol does not support. */
   void check(Mix mix) {
-    if (mix.scans() && protocol != ProtocolName.REST && protocol != ProtocolName.ETCD) {
+    if (mix.hasScans() && protocol != ProtocolName.REST && protocol != ProtocolName.ETCD) {
       throw usageError("workload " + mix.label() + " scans: use --protocol rest or etcd");
     }
-    if (mix.modifies() && (protocol == ProtocolName.FORM || protocol == ProtocolName.ETCD_JSON)) {
+    if (mix.hasReadModifyWrites()
+        && (protocol == ProtocolName.FORM || protocol == ProtocolName.ETCD_JSON)) {
       throw usageError(
           "workload " + mix.label() + " writes conditionally: use --protocol rest, stream or etcd");
     }

@@ -156,19 +156,20 @@ final class RunCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     workloads.forEach(driver::check);
-    ArrivalSchedule pace = validateOptions();
+    ArrivalSchedule schedule = validateOptions();
     DriverOptions.OpenDrivers opened = driver.open(threads);
     Console console = System.console();
     ProgressLine progress =
         new ProgressLine(spec.commandLine().getErr(), console != null && console.isTerminal());
     try (AutoCloseable _ = opened.network()) {
-      return measure(pace, opened, progress);
+      return measure(schedule, opened, progress);
     } finally {
       progress.clear();
     }
   }
 
-  private int measure(ArrivalSchedule pace, DriverOptions.OpenDrivers opened, ProgressLine progress)
+  private int measure(
+      ArrivalSchedule schedule, DriverOptions.OpenDrivers opened, ProgressLine progress)
       throws IOException, InterruptedException {
     Dataset data = new Dataset(prefix, keys, valueBytes);
     LoadRun run = new LoadRun(progress, System::nanoTime);
@@ -179,7 +180,7 @@ final class RunCommand implements Callable<Integer> {
     }
 
     List<RunReport.Row> rows = new ArrayList<>();
-    RunReport report = report(pace, opened.target(), rows);
+    RunReport report = report(schedule, opened.target(), rows);
     PrintWriter out = spec.commandLine().getOut();
     Consumer<RunReport.Row> onRowFinished =
         row -> {
@@ -194,7 +195,7 @@ final class RunCommand implements Callable<Integer> {
     for (Mix mix : workloads) {
       for (int count : clients) {
         progress.begin(mix.label() + " " + count);
-        onRowFinished.accept(measureRow(run, opened, data, mix, count, pace));
+        onRowFinished.accept(measureRow(run, opened, data, mix, count, schedule));
         if (utilization != null) {
           ArrivalSchedule open =
               openLoop(Math.max(1, utilization * rows.getLast().operationsPerSecond()));
@@ -215,7 +216,7 @@ final class RunCommand implements Callable<Integer> {
       Dataset data,
       Mix mix,
       int count,
-      ArrivalSchedule pace)
+      ArrivalSchedule schedule)
       throws IOException, InterruptedException {
     Distribution keyDistribution = distribution == null ? mix.distribution() : distribution;
     LoadPlan plan =
@@ -224,21 +225,21 @@ final class RunCommand implements Callable<Integer> {
             count,
             Math.min(threads, count),
             OperationSource.mixed(mix, keyDistribution, data, seed),
-            pace,
+            schedule,
             seed,
             (long) (warmup * 1e9),
             (long) (seconds * 1e9));
     return RunReport.Row.of(mix.label(), lowerCase(keyDistribution), count, run.run(plan));
   }
 
-  private RunReport report(ArrivalSchedule pace, String target, List<RunReport.Row> rows) {
+  private RunReport report(ArrivalSchedule schedule, String target, List<RunReport.Row> rows) {
     return new RunReport(
         REPORT_FORMAT_VERSION,
         lowerCase(driver.protocol),
         target,
         driver.separate,
-        pace.isOpenLoop() ? lowerCase(arrivals) : "closed",
-        pace.perSecond(),
+        schedule.isOpenLoop() ? lowerCase(arrivals) : "closed",
+        schedule.perSecond(),
         threads,
         keys,
         valueBytes,

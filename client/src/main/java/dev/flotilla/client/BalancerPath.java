@@ -69,7 +69,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
     // The first request authenticates, and fetches the layout (the cluster's id, groups and slot
     // owners).
     KvAnswer.Failed failed =
-        service.describe(new CallOptions(settings.timeout().toNanos(), null)).get().orElse(null);
+        service.fetchLayout(new CallOptions(settings.timeout().toNanos(), null)).get().orElse(null);
     if (failed != null) {
       throw new NotAppliedException(
           Outcome.Reason.of(failed.code()),
@@ -88,7 +88,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   }
 
   @Override
-  public KvService keys() {
+  public KvService shardedKeys() {
     return service;
   }
 
@@ -109,13 +109,13 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
 
   @Override
   public CompletableFuture<Boolean> refreshGroups(CallOptions options) {
-    return service.describe(options).thenApply(Optional::isEmpty);
+    return service.fetchLayout(options).thenApply(Optional::isEmpty);
   }
 
   @Override
-  public CompletableFuture<Outcome<WatchPosition>> position(
+  public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options) {
-    return service.position(
+    return service.currentWatchPosition(
         range,
         options,
         Outcome.Applied::new,
@@ -123,9 +123,9 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   }
 
   @Override
-  public CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
+  public CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options) {
-    return service.beginDeletion(prefix, options);
+    return service.authorizeDeletion(prefix, options);
   }
 
   @Override

@@ -138,6 +138,6 @@ final class BufferedKey {
         keepExpiryOf
             .map(old -> old.timeToLive().map(Duration::toMillis).orElse(-1L))
             .orElse(ttlMillis == 0 ? -1 : ttlMillis);
-    return new StoredValue(bytes, 0, StoredValue.UNKNOWN, millisLeft);
+    return new StoredValue(bytes, 0, StoredValue.UNKNOWN_CHANGE_REVISION, millisLeft);
   }
 }

@@ -28,7 +28,7 @@ final class ClientMeters implements RouterEvents {
   private final Map<RetryReason, Counter> retries = new EnumMap<>(RetryReason.class);
 
   ClientMeters(MeterRegistry registry) {
-    for (Op op : Op.measured()) {
+    for (Op op : Op.withMetrics()) {
       Map<OutcomeCode, Timer> timers = new EnumMap<>(OutcomeCode.class);
       for (OutcomeCode outcome : OutcomeCode.values()) {
         timers.put(

@@ -58,7 +58,7 @@ final class ClientRuntime implements AutoCloseable {
   private final RequestTracer tracer;
 
   /** Orders this client's transactions that conflict on the same keys. */
-  private final AttemptQueue transactionRuns;
+  private final AttemptQueue transactionQueue;
 
   private final Set<Pending> pending = ConcurrentHashMap.newKeySet();
 
@@ -73,11 +73,11 @@ final class ClientRuntime implements AutoCloseable {
    * A request that awaits its response. Failures that the client creates itself have 0 as their
    * group id and term.
    */
-  private record Pending(boolean command, Consumer<KvAnswer.Failed> answer) {
+  private record Pending(boolean isWrite, Consumer<KvAnswer.Failed> answer) {
     void abandon() {
       answer.accept(
           KvAnswer.Failed.unanswered(
-              0, 0, FailureCode.UNAVAILABLE, command, "the client was closed"));
+              0, 0, FailureCode.UNAVAILABLE, isWrite, "the client was closed"));
     }
   }
 
@@ -116,7 +116,7 @@ final class ClientRuntime implements AutoCloseable {
       stopThreads();
       throw e;
     }
-    this.transactionRuns = new AttemptQueue(timer, path.keys()::distanceNanos);
+    this.transactionQueue = new AttemptQueue(timer, path.shardedKeys()::wanRttNanos);
   }
 
   /** Runs a task on the network's only event loop, so tasks never run concurrently. */
@@ -164,18 +164,18 @@ final class ClientRuntime implements AutoCloseable {
 
   private CompletableFuture<KvAnswer> execute(
       KvRequest request, CallOptions untraced, RequestTracer requestTracer) {
-    TracedCall traced = TracedCall.begin(requestTracer, request.op().text(), request.command());
+    TracedCall traced = TracedCall.begin(requestTracer, request.op().text(), request.isWrite());
     CallOptions options = TracedCall.options(traced, untraced);
     CompletableFuture<KvAnswer> answer =
         switch (request) {
           case KvRequest.Scan scan -> path.page(scan, options);
           case KvRequest.Read get -> path.read(get, options);
-          default -> path.keys().execute(request, options);
+          default -> path.shardedKeys().execute(request, options);
         };
     if (traced != null) {
       traced.endAfter(List.of(answer));
     }
-    return failOnClose(request.command(), answer, answer::complete);
+    return failOnClose(request.isWrite(), answer, answer::complete);
   }
 
   /** Starts requests together, so that their writes can share commands. */
@@ -184,11 +184,11 @@ final class ClientRuntime implements AutoCloseable {
     // follow the positions in the list, so such writes start one by one, in order with the reads.
     List<KvRequest> writes =
         options.identity() == null
-            ? requests.stream().filter(KvRequest::command).toList()
+            ? requests.stream().filter(KvRequest::isWrite).toList()
             : List.of();
     TracedCall traced = writes.isEmpty() ? null : TracedCall.begin(tracer, Op.BATCH.text(), true);
     List<CompletableFuture<KvAnswer>> written =
-        path.keys().executeAll(writes, TracedCall.options(traced, options));
+        path.shardedKeys().executeAll(writes, TracedCall.options(traced, options));
     if (traced != null) {
       traced.endAfter(written);
     }
@@ -201,7 +201,7 @@ final class ClientRuntime implements AutoCloseable {
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
     for (KvRequest request : requests) {
       answers.add(
-          request.command() && next.hasNext()
+          request.isWrite() && next.hasNext()
               ? next.next()
               : execute(request, options.withSeqOffset(answers.size())));
     }
@@ -209,15 +209,15 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {
-    boolean command = request instanceof MvccRequest.Execute;
+    boolean isWrite = request instanceof MvccRequest.Execute;
     TracedCall traced =
-        TracedCall.begin(tracer, command ? "keyspace_write" : "keyspace_read", command);
+        TracedCall.begin(tracer, isWrite ? "keyspace_write" : "keyspace_read", isWrite);
     CompletableFuture<MvccAnswer> answer =
         path.keyspaces().execute(request, TracedCall.options(traced, options));
     if (traced != null) {
       traced.endAfter(List.of(answer));
     }
-    return failOnClose(command, answer, answer::complete);
+    return failOnClose(isWrite, answer, answer::complete);
   }
 
   /**
@@ -225,9 +225,9 @@ final class ClientRuntime implements AutoCloseable {
    * completes.
    */
   private <A> CompletableFuture<A> failOnClose(
-      boolean command, CompletableFuture<A> answer, Consumer<KvAnswer.Failed> abandon) {
+      boolean isWrite, CompletableFuture<A> answer, Consumer<KvAnswer.Failed> abandon) {
     if (!answer.isDone()) {
-      Pending waiting = new Pending(command, abandon);
+      Pending waiting = new Pending(isWrite, abandon);
       pending.add(waiting);
       answer.whenComplete((done, failure) -> pending.remove(waiting));
       if (closed) {
@@ -254,7 +254,7 @@ final class ClientRuntime implements AutoCloseable {
    * @throws NotAppliedException when the cluster has no such keyspace
    */
   int keyspace(@Nullable String name) {
-    for (GroupView group : path.keys().layout().groups()) {
+    for (GroupView group : path.shardedKeys().layout().groups()) {
       boolean keyspace = group.kind() == GroupKind.MVCC && !group.isMeta();
       if (keyspace && (name == null || group.name().equals(name))) {
         return group.id();
@@ -276,13 +276,13 @@ final class ClientRuntime implements AutoCloseable {
             options,
             why -> false);
     Map<String, CompletableFuture<Boolean>> failed = new TreeMap<>();
-    for (GroupView group : path.keys().groups()) {
+    for (GroupView group : path.shardedKeys().groups()) {
       // No request needs a group that is still bootstrapping, or has given all its slots away.
       if (!group.isMeta() && (group.kind() == GroupKind.MVCC || group.slots() > 0)) {
         failed.put(
             group.name(),
             reached
-                ? execute(new KvRequest.Probe(group.id()), options)
+                ? execute(new KvRequest.WriteProbe(group.id()), options)
                     .thenApply(KvAnswer.Failed.class::isInstance)
                 : CompletableFuture.completedFuture(true));
       }
@@ -298,7 +298,7 @@ final class ClientRuntime implements AutoCloseable {
    */
   WatchPosition currentPosition(KeyInterval keys, CallOptions options) {
     checkMayBlock();
-    CompletableFuture<Outcome<WatchPosition>> position = path.position(keys, options);
+    CompletableFuture<Outcome<WatchPosition>> position = path.currentWatchPosition(keys, options);
     var unused =
         failOnClose(false, position, closing -> position.complete(ClusterPath.positionTimedOut()));
     position.complete(await(position, options, why -> ClusterPath.positionTimedOut()));
@@ -311,16 +311,16 @@ final class ClientRuntime implements AutoCloseable {
       throw new NotAppliedException(
           Outcome.Reason.INVALID, "a delete by prefix is many writes, so it takes no identity");
     }
-    RangeDelete deletes = new RangeDelete(path.keys(), path, System::nanoTime, timer);
+    RangeDelete deletes = new RangeDelete(path.shardedKeys(), path, System::nanoTime, timer);
     Progress start = Progress.start(keys);
-    Progress progress = beginDeletion(keys, options).map(start::failed).orElse(start);
+    Progress progress = authorizeDeletion(keys, options).map(start::failed).orElse(start);
     while (!progress.isDone()) {
       Progress before = progress;
       progress =
           awaitSteps(
               () -> {
                 CompletableFuture<Progress> step =
-                    deletes.next(before, new CallOptions(options.timeoutNanos(), null));
+                    deletes.stepAndPrefetch(before, new CallOptions(options.timeoutNanos(), null));
                 return failOnClose(true, step, closing -> step.complete(before.failed(closing)));
               },
               message ->
@@ -333,9 +333,9 @@ final class ClientRuntime implements AutoCloseable {
     return progress.deleted();
   }
 
-  private Optional<KvAnswer.Failed> beginDeletion(KeyInterval keys, CallOptions options) {
+  private Optional<KvAnswer.Failed> authorizeDeletion(KeyInterval keys, CallOptions options) {
     checkMayBlock();
-    CompletableFuture<Optional<KvAnswer.Failed>> refusal = path.beginDeletion(keys, options);
+    CompletableFuture<Optional<KvAnswer.Failed>> refusal = path.authorizeDeletion(keys, options);
     return await(
         failOnClose(false, refusal, closing -> refusal.complete(Optional.of(closing))),
         options,
@@ -357,7 +357,7 @@ final class ClientRuntime implements AutoCloseable {
         System::nanoTime,
         TimeUnit.NANOSECONDS::sleep,
         new SplittableRandom(),
-        transactionRuns);
+        transactionQueue);
   }
 
   private KvAnswer await(KvRequest request, CallOptions options, RequestTracer requestTracer) {
@@ -370,7 +370,7 @@ final class ClientRuntime implements AutoCloseable {
         execute(request, options, requestTracer),
         options,
         message ->
-            KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.command(), message));
+            KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.isWrite(), message));
   }
 
   void after(long delayNanos, Runnable task) {
@@ -396,7 +396,7 @@ final class ClientRuntime implements AutoCloseable {
         outcome,
         options,
         message ->
-            request.operation().command()
+            request.operation().isWrite()
                 ? new Outcome.Unknown<>(message)
                 : new Outcome.NotApplied<>(Outcome.Reason.UNAVAILABLE, message));
   }
@@ -404,11 +404,11 @@ final class ClientRuntime implements AutoCloseable {
   /** Sends a request to an ordered keyspace and waits for the answer. */
   MvccAnswer await(MvccRequest request, CallOptions options) {
     checkMayBlock();
-    boolean command = request instanceof MvccRequest.Execute;
+    boolean isWrite = request instanceof MvccRequest.Execute;
     return await(
         execute(request, options),
         options,
-        message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, command, message));
+        message -> KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, isWrite, message));
   }
 
   /** Runs and awaits several requests in a row, each of which ends by its own deadline. */

@@ -22,7 +22,7 @@ interface ClusterPath extends PagedScan, AutoCloseable {
   record OpenWatch(Runnable resume, Runnable close) {}
 
   /** Returns the service for the sharded keys. */
-  KvService keys();
+  KvService shardedKeys();
 
   /** Returns the service for keyspaces (etcd-compatible MVCC stores, each in one Raft group). */
   MvccService keyspaces();
@@ -30,16 +30,20 @@ interface ClusterPath extends PagedScan, AutoCloseable {
   /** Reads a value of any size. */
   CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options);
 
-  /** Refreshes the list of groups in {@link #keys}, and completes with whether that succeeded. */
+  /**
+   * Refreshes the list of groups in {@link #shardedKeys}, and completes with whether that
+   * succeeded.
+   */
   CompletableFuture<Boolean> refreshGroups(CallOptions options);
 
   /**
    * Queries the position (one log index per group) of a watch that starts now. The caller may
    * complete the future to cancel the query.
    */
-  CompletableFuture<Outcome<WatchPosition>> position(KeyInterval range, CallOptions options);
+  CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
+      KeyInterval range, CallOptions options);
 
-  /** Returns the outcome of a {@link #position} query that has timed out. */
+  /** Returns the outcome of a {@link #currentWatchPosition} query that has timed out. */
   static Outcome<WatchPosition> positionTimedOut() {
     return new Outcome.NotApplied<>(
         Outcome.Reason.UNAVAILABLE, "not all groups gave their position in time");
@@ -49,7 +53,7 @@ interface ClusterPath extends PagedScan, AutoCloseable {
    * Requests authorisation and an audit record for a delete by prefix. Completes with the
    * rejection, if there is one.
    */
-  CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
+  CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options);
 
   OpenWatch watch(KeyInterval range, WatchPosition from, KeyWatch.Listener listener);

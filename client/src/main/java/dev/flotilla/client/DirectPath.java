@@ -56,7 +56,7 @@ final class DirectPath implements ClusterPath {
   private final ValueReader values;
   private final KeyWatches watches;
   private final DeletionReporter deletions;
-  private final Optional<MetaFollower> follower;
+  private final Optional<MetaFollower> layoutFollower;
 
   private DirectPath(
       Layout layout,
@@ -82,7 +82,7 @@ final class DirectPath implements ClusterPath {
     this.deletions = new DeletionReporter(network, () -> router.layout().memberAddresses());
     Rediscovery.attach(router, () -> rediscover(sources.get(), environment), environment.timer());
     router.warmUp();
-    this.follower = MetaLayout.follow(router, environment);
+    this.layoutFollower = MetaLayout.follow(router, environment);
   }
 
   /**
@@ -115,12 +115,12 @@ final class DirectPath implements ClusterPath {
   private CompletableFuture<Layout> rediscover(
       LayoutSources sources, RouterEnvironment environment) {
     return Discovery.findOnce(
-            sources.all(), router.layout().clusterId(), environment, router.distanceNanos())
+            sources.all(), router.layout().clusterId(), environment, router.wanRttNanos())
         .whenComplete((layout, failure) -> sources.close());
   }
 
   @Override
-  public KvService keys() {
+  public KvService shardedKeys() {
     return router;
   }
 
@@ -145,18 +145,18 @@ final class DirectPath implements ClusterPath {
   }
 
   @Override
-  public CompletableFuture<Outcome<WatchPosition>> position(
+  public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options) {
     // Queries every group for its log position, until all responses match one version of the slot
     // table.
     EpochRound<MvccAnswer> round = watches.queryPositions(options, /* retryFailures= */ false);
     CompletableFuture<Outcome<WatchPosition>> position =
-        round.result().thenApply(DirectPath::position);
+        round.result().thenApply(DirectPath::currentWatchPosition);
     var unused = position.thenRun(round::stop);
     return position;
   }
 
-  private static Outcome<WatchPosition> position(EpochRound.Result<MvccAnswer> result) {
+  private static Outcome<WatchPosition> currentWatchPosition(EpochRound.Result<MvccAnswer> result) {
     if (result.failure() instanceof KvAnswer.Failed failed) {
       return new Outcome.NotApplied<>(Outcome.Reason.UNAVAILABLE, failed.message());
     }
@@ -166,7 +166,7 @@ final class DirectPath implements ClusterPath {
   }
 
   @Override
-  public CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
+  public CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options) {
     // There is no balancer to check permissions, so this only sends the audit record to the nodes.
     // The record names the time to which a backup can be restored to undo the deletion.
@@ -189,7 +189,7 @@ final class DirectPath implements ClusterPath {
     watches.close();
     // A program that exits after its transaction should not leave locks behind.
     router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
-    follower.ifPresent(MetaFollower::close);
+    layoutFollower.ifPresent(MetaFollower::close);
     deletions.close();
     connections.close();
   }

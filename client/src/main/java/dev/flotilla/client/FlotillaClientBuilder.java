@@ -16,7 +16,7 @@ public final class FlotillaClientBuilder {
   static final Duration MAX_TIMEOUT = Duration.ofMinutes(10);
 
   static {
-    OptionalLogging.start();
+    OptionalLogging.initializeSlf4jQuietly();
   }
 
   private final List<String> addresses;

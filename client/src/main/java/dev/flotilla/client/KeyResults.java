@@ -47,9 +47,13 @@ final class KeyResults {
    * @param ttlMillis the value's time to live, or -1 if there is none
    */
   static Optional<StoredValue> toReturnedValue(KvAnswer answer, long ttlMillis) {
-    return answer instanceof KvAnswer.Returned returned
+    return answer instanceof KvAnswer.WrittenWithValue returned
         ? Optional.of(
-            new StoredValue(returned.value(), returned.revision(), StoredValue.UNKNOWN, ttlMillis))
+            new StoredValue(
+                returned.value(),
+                returned.revision(),
+                StoredValue.UNKNOWN_CHANGE_REVISION,
+                ttlMillis))
         : Optional.empty();
   }
 

@@ -128,7 +128,7 @@ final class KeyspaceCalls {
 
   /** Reads the current revision, linearizably. */
   long revision() {
-    return read(HistoryReader.STATE, false).result().getRevision();
+    return read(HistoryReader.REVISION_RANGE_QUERY, false).result().getRevision();
   }
 
   /**

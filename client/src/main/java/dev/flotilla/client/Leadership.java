@@ -11,8 +11,8 @@ package dev.flotilla.client;
  * }
  */
 public final class Leadership extends Lock {
-  Leadership(LockQueueEntry ticket) {
-    super(ticket);
+  Leadership(LockQueueEntry queueEntry) {
+    super(queueEntry);
   }
 
   /**
@@ -26,6 +26,6 @@ public final class Leadership extends Lock {
    *     lost
    */
   public void proclaim(String value) {
-    ticket.put(Utf8.of(value));
+    queueEntry.put(Utf8.of(value));
   }
 }

@@ -16,10 +16,10 @@ import java.util.concurrent.CompletableFuture;
  */
 public sealed class Lock implements AutoCloseable permits Leadership {
   /** This process's entry in the lock's queue, with the lease that keeps the entry alive. */
-  final LockQueueEntry ticket;
+  final LockQueueEntry queueEntry;
 
-  Lock(LockQueueEntry ticket) {
-    this.ticket = ticket;
+  Lock(LockQueueEntry queueEntry) {
+    this.queueEntry = queueEntry;
   }
 
   /**
@@ -30,7 +30,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public long token() {
-    return ticket.fencingToken();
+    return queueEntry.fencingToken();
   }
 
   /**
@@ -43,7 +43,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public boolean isHeld() {
-    return ticket.isHeld();
+    return queueEntry.isHeld();
   }
 
   /**
@@ -55,7 +55,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public Duration timeLeft() {
-    return ticket.timeLeft();
+    return queueEntry.timeLeft();
   }
 
   /**
@@ -67,7 +67,7 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    * }
    */
   public CompletableFuture<Void> ended() {
-    return ticket.whenLeaseEnds();
+    return queueEntry.whenLeaseEnds();
   }
 
   /**
@@ -79,6 +79,6 @@ public sealed class Lock implements AutoCloseable permits Leadership {
    */
   @Override
   public void close() {
-    ticket.close();
+    queueEntry.close();
   }
 }

@@ -20,7 +20,7 @@ final class OptionalLogging {
    * Starts SLF4J without its warning, if the program has no provider and has not set {@link
    * #VERBOSITY}.
    */
-  static void start() {
+  static void initializeSlf4jQuietly() {
     ClassLoader loader = LoggerFactory.class.getClassLoader();
     if (loader == null
         || loader.getResource(PROVIDERS) != null

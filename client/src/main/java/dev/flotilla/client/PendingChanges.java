@@ -87,13 +87,13 @@ final class PendingChanges implements KeyWatch.Listener {
    * polls.
    */
   @Override
-  public synchronized boolean isPermitted() {
+  public synchronized boolean mayContinue() {
     return lossReason == null
         && (waiter != null || nanoTime.getAsLong() - lastTakeNanos < IDLE_NANOS);
   }
 
   @Override
-  public synchronized void changed(List<Event> events, WatchPosition after) {
+  public synchronized void onChanges(List<Event> events, WatchPosition after) {
     changes.addAll(events);
     events.forEach(event -> bytes += event.getSerializedSize());
     position = after;
@@ -101,25 +101,25 @@ final class PendingChanges implements KeyWatch.Listener {
   }
 
   @Override
-  public synchronized void reached(WatchPosition current) {
+  public synchronized void onProgress(WatchPosition current) {
     if (lossReason == null) {
       position = current;
     }
   }
 
   @Override
-  public synchronized void lost(String reason) {
+  public synchronized void onChangesLost(String reason) {
     lossReason = reason;
     wake();
   }
 
   @Override
-  public void missed(WatchPosition after) {
+  public void onResumedAfterLoss(WatchPosition after) {
     // The loss has already been recorded, and the caller keeps its old position.
   }
 
   @Override
-  public synchronized void ended() {
+  public synchronized void onEnded() {
     ended = true;
     wake();
   }

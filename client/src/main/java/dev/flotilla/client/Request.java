@@ -267,7 +267,9 @@ public abstract sealed class Request<T>
     private final byte[] key;
 
     private Get(byte[] key, Consistency consistency) {
-      super(KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, consistency), KeyResults::toValue);
+      super(
+          KvRequest.Read.ofValue(key, KvRequest.SMALL_RESPONSE_BYTES, consistency),
+          KeyResults::toValue);
       this.key = key;
     }
 

@@ -33,11 +33,11 @@ final class RuntimeRawClient extends RawClient {
 
   @Override
   public boolean combinesWrites() {
-    return runtime.path.keys().combinesWrites(options);
+    return runtime.path.shardedKeys().combinesWrites(options);
   }
 
   @Override
   public SlotTable slots() {
-    return runtime.path.keys().slots();
+    return runtime.path.shardedKeys().slots();
   }
 }

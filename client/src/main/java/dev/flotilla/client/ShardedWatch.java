@@ -161,7 +161,7 @@ public final class ShardedWatch implements AutoCloseable {
     subscription = null;
     if (current != null) {
       current.watch.close().run();
-      current.buffer.ended();
+      current.buffer.onEnded();
     }
   }
 }

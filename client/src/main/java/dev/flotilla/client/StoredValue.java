@@ -20,7 +20,7 @@ public final class StoredValue {
    * The placeholder for the {@linkplain #changeRevision() change revision} of a value that was
    * returned by a write or is not yet committed.
    */
-  static final long UNKNOWN = -1;
+  static final long UNKNOWN_CHANGE_REVISION = -1;
 
   private final ByteString bytes;
   private final long revision;
@@ -50,7 +50,7 @@ public final class StoredValue {
   }
 
   StoredValue withTtl(long ttlMillis) {
-    return new StoredValue(bytes, revision, UNKNOWN, ttlMillis);
+    return new StoredValue(bytes, revision, UNKNOWN_CHANGE_REVISION, ttlMillis);
   }
 
   /**
@@ -111,7 +111,7 @@ public final class StoredValue {
    * @throws IllegalStateException unless this is a committed value that a plain get returned
    */
   public long changeRevision() {
-    if (changeRevision == UNKNOWN) {
+    if (changeRevision == UNKNOWN_CHANGE_REVISION) {
       throw new IllegalStateException("only a get of a stored value has its change revision");
     }
     return changeRevision;

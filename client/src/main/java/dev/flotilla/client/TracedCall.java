@@ -90,7 +90,7 @@ final class TracedCall implements RetryPolicy {
         phaseNanos.put(phase, nanos[phase.ordinal()]);
       }
     }
-    Map<String, Object> attributes = SpanAttributes.of(operation, phaseNanos, timer.restarts());
+    Map<String, Object> attributes = SpanAttributes.of(operation, phaseNanos, timer.retries());
     if (requests > 1) {
       attributes.put("db.operation.batch.size", (long) requests);
     }

@@ -90,7 +90,7 @@ final class TransactionFuture<T> extends CompletableFuture<T> {
         // Nothing was sent, so the failure has no group or term, and cannot have had an effect.
         return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "cancelled");
       }
-      mayHaveCommitted = request.command();
+      mayHaveCommitted = request.isWrite();
     }
     KvAnswer answer = sender.apply(request);
     synchronized (lock) {

@@ -67,20 +67,20 @@ record TransactionLoop(
           result = apply(function, run);
           // other JVM languages can throw undeclared checked exceptions
         } catch (Exception | AssertionError e) {
-          Optional<ByteString> changed =
+          Optional<ByteString> changedKey =
               run.failedWith(e) || isInDoubt(e) ? Optional.empty() : validateReads(run, e);
-          if (changed.isEmpty()) {
+          if (changedKey.isEmpty()) {
             throw e;
           }
-          awaitNextRun(scheduler, run, changed.get(), runs, startNanos);
+          awaitNextRun(scheduler, run, changedKey.get(), runs, startNanos);
           continue;
         }
-        scheduler.awaitCommit(run, nanosLeft(startNanos));
-        Optional<ByteString> changed = run.finish(true);
-        if (changed.isEmpty()) {
+        scheduler.awaitPermissionToCommit(run, nanosLeft(startNanos));
+        Optional<ByteString> changedKey = run.finish(true);
+        if (changedKey.isEmpty()) {
           return result;
         }
-        awaitNextRun(scheduler, run, changed.get(), runs, startNanos);
+        awaitNextRun(scheduler, run, changedKey.get(), runs, startNanos);
       }
     } finally {
       scheduler.end();
@@ -161,14 +161,14 @@ record TransactionLoop(
   private void awaitNextRun(
       TransactionScheduler scheduler,
       TransactionRun conflicted,
-      ByteString changed,
+      ByteString changedKey,
       int runs,
       long startNanos) {
     scheduler.end();
     long leftNanos = nanosLeft(startNanos);
     if (leftNanos > 0
         && backOff(runs, leftNanos)
-        && scheduler.awaitRetry(conflicted, changed, nanosLeft(startNanos))) {
+        && scheduler.awaitRetry(conflicted, changedKey, nanosLeft(startNanos))) {
       return;
     }
     if (Thread.currentThread().isInterrupted()) {
@@ -179,7 +179,7 @@ record TransactionLoop(
     throw new NotAppliedException(
         Outcome.Reason.UNAVAILABLE,
         "others changed what the transaction had read, in each of its %s runs within %s ms; last the key '%s'."
-                .formatted(runs, elapsedMillis, Refusals.printable(changed))
+                .formatted(runs, elapsedMillis, Refusals.printable(changedKey))
             + " Nothing was written. Read fewer keys that change often, or use add or Request.txn,"
             + " which need no read");
   }

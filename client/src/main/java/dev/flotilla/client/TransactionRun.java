@@ -89,7 +89,7 @@ final class TransactionRun {
             KeyResults.toValue(
                 send(
                     KvRequest.Read.ofValue(
-                        key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE))));
+                        key, KvRequest.SMALL_RESPONSE_BYTES, Consistency.LINEARIZABLE))));
         return;
       }
       List<Command> ops =

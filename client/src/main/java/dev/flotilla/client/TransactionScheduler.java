@@ -46,7 +46,7 @@ final class TransactionScheduler {
   }
 
   /** Lets older transactions go first. After the timeout, the commit proceeds anyway. */
-  void awaitCommit(TransactionRun run, long timeoutNanos) {
+  void awaitPermissionToCommit(TransactionRun run, long timeoutNanos) {
     List<ByteString> written = run.keys(BufferedKey::isWritten);
     if (ticket == null && !written.isEmpty()) {
       var unused = await(List.of(), written, timeoutNanos);

@@ -84,7 +84,7 @@ final class TransactionLoopTest {
             : List.of(KeyMessages.read(((KvRequest.Read) request).key()));
     sent.add(ops.stream().map(TransactionLoopTest::text).collect(Collectors.joining(", ")));
     if (timesOut.test(request)) {
-      return KvAnswer.Failed.unanswered(1, 1, FailureCode.TIMEOUT, request.command(), "too late");
+      return KvAnswer.Failed.unanswered(1, 1, FailureCode.TIMEOUT, request.isWrite(), "too late");
     }
     List<CommandResult> results = new ArrayList<>();
     for (Command op : ops) {
@@ -279,7 +279,7 @@ final class TransactionLoopTest {
 
   @Test
   void anUnknownCommitSaysHowToRepeatItSafely() {
-    timesOut = KvRequest::command;
+    timesOut = KvRequest::isWrite;
 
     assertThatThrownBy(() ->
             loop.run(tx -> {
@@ -292,7 +292,7 @@ final class TransactionLoopTest {
 
   @Test
   void itNeverRunsAgainAfterAnUnknownOutcome() {
-    timesOut = KvRequest::command;
+    timesOut = KvRequest::isWrite;
     Outcome<Integer> outcome =
         start(
                 tx -> {
@@ -409,7 +409,7 @@ final class TransactionLoopTest {
   }
 
   private Consumer<Transaction> cancelledDuringTheCommit(CompletableFuture<?> own) {
-    timesOut = request -> request.command() && own.cancel(true);
+    timesOut = request -> request.isWrite() && own.cancel(true);
     return tx -> tx.put("b", text(tx.get("a")));
   }
 

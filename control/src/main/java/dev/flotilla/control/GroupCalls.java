@@ -22,7 +22,7 @@ public interface GroupCalls {
    * Returns the round-trip time to the farthest node, or 0 within a data centre. A command or query
    * takes at most about twice that time. May be called by any thread.
    */
-  default long distanceNanos() {
+  default long wanRttNanos() {
     return 0;
   }
 }

@@ -32,8 +32,8 @@ public final class RouterGroupCalls implements GroupCalls {
   }
 
   @Override
-  public long distanceNanos() {
-    return router.distanceNanos();
+  public long wanRttNanos() {
+    return router.wanRttNanos();
   }
 
   private CompletableFuture<ByteString> send(RawRequest request, long timeoutNanos) {

@@ -132,7 +132,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
     apply(
         new StateChange(state)
             .put(
-                state.table().toBuilder()
+                state.slotTableRecord().toBuilder()
                     .clearSlotOwners()
                     .addAllSlotOwners(state.desiredSlots().owners())
                     .build()));
@@ -149,7 +149,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
     beforeCommit = () -> {};
     between.run();
     TxnRequest txn = change.toTransaction().toProto();
-    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(state.copy().entries());
+    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(state.rawEntries().entries());
     for (Compare compare : txn.getCompareList()) {
       String key = compare.getKey().toStringUtf8();
       boolean holds =
@@ -202,7 +202,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
   private ReplicaStatus replica(int group, int node) {
     List<Integer> voters = state.members(group).stream().map(Member::getNode).toList();
     List<Integer> up = voters.stream().filter(voter -> !down.contains(voter)).sorted().toList();
-    boolean founding = state.specs().get(group).getState() == GroupState.GROUP_STATE_FOUNDING;
+    boolean founding = state.groupSpecs().get(group).getState() == GroupState.GROUP_STATE_FOUNDING;
     int leader =
         up.size() >= (founding ? voters.size() : voters.size() / 2 + 1) ? up.getFirst() : 0;
     return ReplicaStatus.newBuilder()

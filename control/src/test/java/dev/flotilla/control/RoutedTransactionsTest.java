@@ -235,7 +235,7 @@ class RoutedTransactionsTest {
     assertThat(refused.op()).isEqualTo(2);
     assertThat(((KvAnswer.Failed) refused.cause()).code()).isEqualTo(FailureCode.TOO_LARGE);
     assertThat(balances(run(txn(get(3))))).containsExactly(0L);
-    KvRequest.Txn small = readAll().withMaxValueBytes(KvRequest.INLINE_BYTES);
+    KvRequest.Txn small = readAll().withMaxValueBytes(KvRequest.SMALL_RESPONSE_BYTES);
     assertThat(small.needsHigherLimit(run(small))).isTrue();
     assertThat(((KvAnswer.Committed) run(readAll())).results().get(2).getValue()).hasSize(100_000);
   }

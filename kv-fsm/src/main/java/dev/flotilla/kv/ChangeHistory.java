@@ -143,7 +143,7 @@ final class ChangeHistory {
   }
 
   /** Records a write to a collection, whose value watchers never see. */
-  void putTyped(byte[] recordKey, long revision, ValueType type) {
+  void putCollection(byte[] recordKey, long revision, ValueType type) {
     add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber() | pendingFlags);
   }
 
@@ -254,7 +254,7 @@ final class ChangeHistory {
       ByteString key = changes.key(at);
       if (key.isEmpty()
           || (matchesFilter(at, query) && (interval == null || interval.contains(key)))) {
-        Event event = key.isEmpty() ? markerAt(at) : eventAt(at, key, query);
+        Event event = key.isEmpty() ? slotArrivalEventAt(at) : eventAt(at, key, query);
         if (event == null || (typeAt(at) != 0 && changes.hasValue(at) && !query.getKnowsTypes())) {
           return entry == query.getRevision()
               ? null
@@ -270,7 +270,7 @@ final class ChangeHistory {
         .build();
   }
 
-  private Event markerAt(long position) {
+  private Event slotArrivalEventAt(long position) {
     return Event.newBuilder()
         .setKv(KeyValue.newBuilder().setModRevision(changes.index(position)))
         .setMovedIn(

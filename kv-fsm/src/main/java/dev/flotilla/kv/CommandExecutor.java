@@ -72,7 +72,7 @@ final class CommandExecutor {
   private final PrimarySteps primarySteps;
   private final IntentSteps intentSteps;
   private final RecordStore records;
-  private final MoveExecutor moves;
+  private final MoveExecutor slotMoves;
   private final QuotaSteps quotas;
 
   /**
@@ -86,13 +86,13 @@ final class CommandExecutor {
       KvState state,
       RecordStore records,
       KeyValues keyValues,
-      MoveExecutor moves,
+      MoveExecutor slotMoves,
       QuotaSteps quotas,
       Runnable reclaimSpace) {
     this.quotas = quotas;
     this.reclaimSpace = reclaimSpace;
     this.engine = engine;
-    this.moves = moves;
+    this.slotMoves = slotMoves;
     this.state = state;
     this.sessions = records.sessions();
     this.keyValues = keyValues;
@@ -114,15 +114,15 @@ final class CommandExecutor {
     if (!fromClient && (command == null || command.getOpCase() == Command.OpCase.OP_NOT_SET)) {
       MoveCommand step = MoveExecutor.parse(bytes);
       if (step != null) {
-        return moves.execute(step);
+        return slotMoves.execute(step);
       }
       QuotaCommand quotaCommand = QuotaSteps.parse(bytes);
-      return quotaCommand == null ? executeMigrated(bytes) : quotas.execute(quotaCommand);
+      return quotaCommand == null ? executeFormat1Commands(bytes) : quotas.execute(quotaCommand);
     }
     return command == null ? invalid("not a command") : execute(command, fromClient);
   }
 
-  private CommandResult executeMigrated(byte[] bytes) {
+  private CommandResult executeFormat1Commands(byte[] bytes) {
     Format1Commands migrated = Messages.parse(Format1Commands.parser(), bytes);
     if (migrated == null || migrated.getCommandsCount() == 0) {
       throw new IllegalStateException("the log holds a command of a later version; upgrade");
@@ -193,7 +193,7 @@ final class CommandExecutor {
       state
           .resolveThrottle()
           .add(
-              keys * state.watches().messagesPerDelete(KeyInterval.ALL, now),
+              keys * state.watches().watchMessagesPerDelete(KeyInterval.ALL, now),
               state.slotTable().ownedCount(),
               now);
     }
@@ -242,7 +242,7 @@ final class CommandExecutor {
       KeyOperation operation = KeyOperations.of(command);
       results.add(
           operation != null
-                  && operation.description().isAllowedInBatch(command)
+                  && operation.metadata().isAllowedInBatch(command)
                   && check(operation, command) instanceof Accepted(int slot, ByteString key)
               ? keyValues.execute(operation, command, slot, newKeys.remove(key))
               : null);
@@ -264,7 +264,7 @@ final class CommandExecutor {
   }
 
   private CheckResult check(KeyOperation operation, Command command) {
-    ByteString key = operation.description().key(command);
+    ByteString key = operation.metadata().key(command);
     String problem = OperationChecks.validateFields(operation, command, key);
     if (problem != null) {
       return new Refused(problem);

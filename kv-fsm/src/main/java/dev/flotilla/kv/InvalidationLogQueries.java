@@ -118,7 +118,7 @@ final class InvalidationLogQueries {
     if (lock != null && lock.blocksRead(SlotLock.getDefaultInstance(), state.clockMillis())) {
       return UNAVAILABLE;
     }
-    DataRecord record = records.data(KeyCodec.data(slot, key));
+    DataRecord record = records.data(KeyCodec.dataKey(slot, key));
     if (record == null || !record.isLive(state.clockMillis())) {
       return ABSENT;
     }

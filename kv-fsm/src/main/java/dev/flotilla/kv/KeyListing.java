@@ -101,7 +101,7 @@ final class KeyListing {
         QueryExecutor.result(state, Status.STATUS_OK, nowMillis)
             // The frozen flag warns the caller that the page omits slots that are being handed
             // over.
-            .setFrozen(state.transfers().hasSlotsInHandover());
+            .setFrozen(state.slotMigrations().hasSlotsInHandover());
   }
 
   QueryResult run() {
@@ -113,8 +113,10 @@ final class KeyListing {
     }
     ByteString end = range.end();
     engine.scan(
-        KeyCodec.ordered(range.start()),
-        end == null ? RecordKeys.afterArea(KeyCodec.ORDERED_INDEX) : KeyCodec.ordered(end),
+        KeyCodec.orderedIndexKey(range.start()),
+        end == null
+            ? RecordKeys.endOfPrefix(KeyCodec.ORDERED_INDEX)
+            : KeyCodec.orderedIndexKey(end),
         (key, _) -> collect(key));
     int count = truncated ? names.size() - 1 : names.size();
     KeyLock lock = firstLock(truncated ? names.getLast() : end);
@@ -135,7 +137,7 @@ final class KeyListing {
     if (list.getNamesOnly() && count > 0) {
       KeyInterval page = new KeyInterval(names.getFirst(), KeyInterval.after(names.get(count - 1)));
       // A mass deletion uses the number of messages to watchers to throttle itself.
-      result.setMessagesPerDelete(state.watches().messagesPerDelete(page, nowMillis));
+      result.setMessagesPerDelete(state.watches().watchMessagesPerDelete(page, nowMillis));
     }
     expired = list.getNamesOnly() && query.getKnowsTypes() ? expiredRecords(count) : null;
     for (int i = 0; i < count; i++) {
@@ -215,9 +217,12 @@ final class KeyListing {
   }
 
   private boolean hasNoExpiredKeysInPage() {
-    byte[] first = KeyCodec.data(names.getFirst());
-    byte[] last = KeyCodec.data(names.getLast());
-    return state.counters().due().noneDueBetween(first, last, records.expiry(), nowMillis);
+    byte[] first = KeyCodec.dataKey(names.getFirst());
+    byte[] last = KeyCodec.dataKey(names.getLast());
+    return state
+        .databaseCounters()
+        .dueKeyCounter()
+        .noneExpiredBetween(first, last, records.expiry(), nowMillis);
   }
 
   /**
@@ -235,7 +240,7 @@ final class KeyListing {
   private java.util.List<byte[]> keysToPrefetch(int count) {
     long fitting = (long) SAMPLE_KEYS * list.getMaxBytes() / Math.max(1, pageBytes);
     return names.subList(SAMPLE_KEYS, Math.clamp(fitting, SAMPLE_KEYS, count)).stream()
-        .map(KeyCodec::data)
+        .map(KeyCodec::dataKey)
         .toList();
   }
 
@@ -247,7 +252,7 @@ final class KeyListing {
     if (!hasInfix(key) && ++skippedKeys <= MAX_SKIPPED_KEYS) {
       return true;
     }
-    ByteString name = KeyCodec.userKeyOfOrdered(key);
+    ByteString name = KeyCodec.userKeyOfIndexKey(key);
     names.add(name);
     nameBytes += name.size();
     truncated =
@@ -275,7 +280,7 @@ final class KeyListing {
     if (!state.serves(slot)) {
       return true;
     }
-    byte[] recordKey = KeyCodec.data(slot, name);
+    byte[] recordKey = KeyCodec.dataKey(slot, name);
     if (isKnownToBeLive(slot, name, recordKey)) {
       // collect() has already bounded the total size of the names.
       result.addKeys(KeyInfo.newBuilder().setKey(name));

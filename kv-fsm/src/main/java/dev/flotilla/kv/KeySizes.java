@@ -85,13 +85,13 @@ final class KeySizes {
       if (isFull() || !state.serves(slot)) {
         return;
       }
-      byte[] end = KeyCodec.data(slot, step.getTo());
+      byte[] end = KeyCodec.dataKey(slot, step.getTo());
       if (step.getTo().isEmpty()) {
         // Scan up to the slot's next record kind, which follows all its data records.
         end[end.length - 1]++;
       }
       if (step.getTo().isEmpty() || RangeOrder.BYTES.compare(from, step.getTo()) < 0) {
-        engine.scan(KeyCodec.data(slot, from), end, this::visit);
+        engine.scan(KeyCodec.dataKey(slot, from), end, this::visit);
       }
       if (!sums.getResumeKey().isEmpty()) {
         return;

@@ -40,7 +40,7 @@ final class KeyValues implements TxnGroup {
    * @param isNew whether the key is known to have no record, which saves a read
    */
   KeyResult execute(KeyOperation operation, Command command, int slot, boolean isNew) {
-    byte[] key = KeyCodec.data(slot, operation.description().key(command));
+    byte[] key = KeyCodec.dataKey(slot, operation.metadata().key(command));
     KeyState before =
         new KeyState(
             isNew ? null : records.data(key), state.revision(slot) + 1, state.clockMillis());
@@ -66,12 +66,15 @@ final class KeyValues implements TxnGroup {
   /** Executes a delete, and reports it to watchers as an eviction. */
   CommandResult evict(Command delete, int slot) {
     KeyOperation operation = Objects.requireNonNull(KeyOperations.of(delete));
-    return state.history().runAsEviction(() -> execute(operation, delete, slot, false)).toProto();
+    return state
+        .watchHistory()
+        .runAsEviction(() -> execute(operation, delete, slot, false))
+        .toProto();
   }
 
   @Override
   public void withNote(byte[] recordKey, ByteString note, Runnable store) {
-    state.history().withNote(recordKey, note, store);
+    state.watchHistory().withNote(recordKey, note, store);
   }
 
   private void store(int slot, byte[] key, KeyState before, @Nullable KeyWrite write) {
@@ -87,26 +90,26 @@ final class KeyValues implements TxnGroup {
     DataRecord record = write.record();
     if (stored != null && before.live() == null) {
       // The old record has expired, but the expiry sweep has not removed it yet.
-      state.history().expire(key, stored);
+      state.watchHistory().expire(key, stored);
     }
     records.replaceKey(key, stored, record);
     // A write that only changes the expiry has no event. The history still records the change
     // revision, which covers changes of both value and expiry.
     if (!write.notifiesWatchers()) {
       if (record != null) {
-        state.history().raiseChangeRevision(key, record.changeRevision());
+        state.watchHistory().raiseChangeRevision(key, record.changeRevision());
       }
       return;
     }
     if (record == null) {
-      state.history().remove(key, write.slotRevision(), Objects.requireNonNull(stored).type());
+      state.watchHistory().remove(key, write.slotRevision(), Objects.requireNonNull(stored).type());
     } else if (record.isCollection()) {
-      state.history().putTyped(key, record.revision(), record.type());
+      state.watchHistory().putCollection(key, record.revision(), record.type());
     } else {
-      state.history().put(key, record.revision(), record.value());
+      state.watchHistory().put(key, record.revision(), record.value());
     }
     if (record != null && record.revision() != record.changeRevision()) {
-      state.history().raiseChangeRevision(key, record.changeRevision());
+      state.watchHistory().raiseChangeRevision(key, record.changeRevision());
     }
   }
 

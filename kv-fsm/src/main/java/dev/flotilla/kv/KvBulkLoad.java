@@ -91,7 +91,7 @@ public final class KvBulkLoad implements AutoCloseable {
       Deduplicator unique =
           new Deduplicator(
               (key, value) -> {
-                KvRestore.accountFor(key, value, state, indexed);
+                KvRestore.updateCountersAndIndexes(key, value, state, indexed);
                 writer.put(key, value.bytes());
               },
               duplicates);
@@ -146,7 +146,7 @@ public final class KvBulkLoad implements AutoCloseable {
     public void finish(ValueType type, ByteString value, long expiresAtMillis) {
       long expiry = Math.min(expiresAtMillis, TxnLimits.MAX_EXPIRES_AT_MILLIS);
       add(
-          KeyCodec.data(slot, name),
+          KeyCodec.dataKey(slot, name),
           // The key's value, creation and last change all have the same revision.
           DataRecord.of(revision, revision, revision, expiry, type, parts, value));
     }
@@ -166,7 +166,7 @@ public final class KvBulkLoad implements AutoCloseable {
     private final BiConsumer<byte[], RecordValue> sink;
     private final Consumer<ByteString> duplicates;
     private final BitSet ownedParts = new BitSet();
-    private byte[] key = KeyCodec.slot(0);
+    private byte[] key = KeyCodec.slotRevisionKey(0);
     private @Nullable RecordValue value;
 
     Deduplicator(BiConsumer<byte[], RecordValue> sink, Consumer<ByteString> duplicates) {

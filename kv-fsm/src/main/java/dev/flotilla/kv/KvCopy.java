@@ -3,9 +3,9 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MoveExecutor;
-import dev.flotilla.kv.move.Transfer;
-import dev.flotilla.kv.move.Transfer.Phase;
-import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.move.MoveState;
+import dev.flotilla.kv.move.MoveState.Phase;
+import dev.flotilla.kv.move.MoveStates;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.PartRecord;
@@ -63,7 +63,7 @@ public final class KvCopy {
    */
   public BitSet completeSlots() {
     BitSet complete = ownedSlots();
-    Transfers moves = state.transfers();
+    MoveStates moves = state.slotMigrations();
     if (moves.incoming().phase() == Phase.READY) {
       complete.or(moves.incoming().slots());
     }
@@ -75,7 +75,7 @@ public final class KvCopy {
 
   /** Returns the slots that are waiting for an outgoing move to commit or abort. */
   public BitSet frozenSlots() {
-    Transfer outgoing = state.transfers().outgoing();
+    MoveState outgoing = state.slotMigrations().outgoing();
     return outgoing.phase() == Phase.FROZEN ? (BitSet) outgoing.slots().clone() : new BitSet();
   }
 
@@ -83,10 +83,10 @@ public final class KvCopy {
    * Returns whether no move has left unfinished work in this state, including expiries that were
    * postponed during the move.
    */
-  boolean isSettled() {
-    return state.transfers().outgoing().slots().isEmpty()
-        && state.transfers().incoming().slots().isEmpty()
-        && !state.deferredExpiry().canResume();
+  boolean hasNoUnfinishedMove() {
+    return state.slotMigrations().outgoing().slots().isEmpty()
+        && state.slotMigrations().incoming().slots().isEmpty()
+        && !state.deferredExpiry().hasEntriesToReinsert();
   }
 
   /**
@@ -94,7 +94,7 @@ public final class KvCopy {
    * between groups.
    */
   public long revisionOf(int slot) {
-    byte[] record = engine.get(KeyCodec.slot(slot));
+    byte[] record = engine.get(KeyCodec.slotRevisionKey(slot));
     return record == null ? 0 : RecordFormat.slotRevision(record);
   }
 
@@ -131,7 +131,7 @@ public final class KvCopy {
   }
 
   public long keyBytes() {
-    return state.keyBytes();
+    return state.keyAndValueBytes();
   }
 
   /** Returns the number of keys locked by transactions, including those in unserved slots. */
@@ -177,8 +177,8 @@ public final class KvCopy {
   public void scanKeys(int slot, KeyInterval range, BiPredicate<ByteString, DataRecord> visitor) {
     ByteString end = range.end();
     engine.scan(
-        KeyCodec.data(slot, range.start()),
-        end == null ? KeyCodec.afterData(slot) : KeyCodec.data(slot, end),
+        KeyCodec.dataKey(slot, range.start()),
+        end == null ? KeyCodec.afterData(slot) : KeyCodec.dataKey(slot, end),
         (key, value) -> visitor.test(KeyCodec.userKey(key), DataRecord.parse(value)));
   }
 
@@ -212,11 +212,12 @@ public final class KvCopy {
    * earlier copies of the same slots. Only {@link #revisionOf} and {@link KvRestore#build} can use
    * that engine.
    */
-  public void save(BitSet slots, KvEngine into) {
+  public void copySlotsTo(BitSet slots, KvEngine into) {
     BulkWriter writer = new BulkWriter(into);
     slots.stream()
         .forEach(slot -> {
-          writer.clear(RecordKeys.allocate(slot, 0), RecordKeys.allocate(slot + 1, 0));
+          writer.clear(
+              RecordKeys.allocateWithPrefix(slot, 0), RecordKeys.allocateWithPrefix(slot + 1, 0));
           scan(
               slot,
               slot + 1,
@@ -230,7 +231,7 @@ public final class KvCopy {
 
   /**
    * Visits a slot's transaction commit decisions. The scan needs no index, so it also works on the
-   * copies made by {@link #save}.
+   * copies made by {@link #copySlotsTo}.
    */
   void scanDecisions(int slot, KvEngine.Visitor visitor) {
     // The slot's fence record, which rejects aborted transactions, sorts right after its decisions.
@@ -239,6 +240,9 @@ public final class KvCopy {
 
   /** Visits the records of the slots in {@code [fromSlot, toSlot)}. */
   void scan(int fromSlot, int toSlot, KvEngine.Visitor visitor) {
-    engine.scan(RecordKeys.allocate(fromSlot, 0), RecordKeys.allocate(toSlot, 0), visitor);
+    engine.scan(
+        RecordKeys.allocateWithPrefix(fromSlot, 0),
+        RecordKeys.allocateWithPrefix(toSlot, 0),
+        visitor);
   }
 }

@@ -11,11 +11,14 @@ import java.util.function.IntSupplier;
  *
  * @param initialEpoch the epoch (version) of the initial slot table, or 0 to propose no assignment
  * @param initialSlots the initial slot ranges, which must not overlap
- * @param level supplies the feature level (the cluster-wide version that enables new formats), as
- *     far as this node knows it
+ * @param featureLevel supplies the feature level (the cluster-wide version that enables new
+ *     formats), as far as this node knows it
  */
 public record KvOptions(
-    long initialEpoch, List<SlotRange> initialSlots, KvSettings settings, IntSupplier level) {
+    long initialEpoch,
+    List<SlotRange> initialSlots,
+    KvSettings settings,
+    IntSupplier featureLevel) {
   public KvOptions {
     if (initialEpoch < 0) {
       throw new IllegalArgumentException("initialEpoch is " + initialEpoch);

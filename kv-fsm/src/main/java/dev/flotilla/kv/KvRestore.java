@@ -2,8 +2,8 @@ package dev.flotilla.kv;
 
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.intent.IntentResolution;
-import dev.flotilla.kv.move.Transfer;
-import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.move.MoveState;
+import dev.flotilla.kv.move.MoveStates;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.FenceRecord;
 import dev.flotilla.kv.record.KeyCodec;
@@ -63,7 +63,7 @@ public record KvRestore(
   public boolean canReuse(KvCopy old) {
     BitSet wanted = new BitSet();
     slots.forEach(range -> wanted.set(range.from(), range.to()));
-    return ttlShiftMillis == 0 && old.ownedSlots().equals(wanted) && old.isSettled();
+    return ttlShiftMillis == 0 && old.ownedSlots().equals(wanted) && old.hasNoUnfinishedMove();
   }
 
   /** Converts the state of an old group in place. Requires {@link #canReuse}. */
@@ -91,7 +91,7 @@ public record KvRestore(
         // The clock must not be behind the old group's, or a key that was read as expired would
         // reappear.
         state.advanceClock(old.clockMillis());
-        long bytesBefore = state.keyBytes();
+        long bytesBefore = state.keyAndValueBytes();
         old.scan(
             slot,
             slot + 1,
@@ -99,7 +99,7 @@ public record KvRestore(
               copy(key, value, old.clockMillis(), state, writer);
               return true;
             });
-        progress.accept(state.keyBytes() - bytesBefore);
+        progress.accept(state.keyAndValueBytes() - bytesBefore);
       }
     }
     writer.finish();
@@ -114,7 +114,7 @@ public record KvRestore(
    */
   public ResolvedLocks endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);
-    RecordStore records = state.openRecords(new ExpiryIndex(state.staged()));
+    RecordStore records = state.openRecords(new ExpiryIndex(state.stagedWrites()));
     ParticipantSteps steps = new ParticipantSteps(new KeyValues(state, records), records);
     int lockedKeys = state.locks().lockedKeys();
     int applied = 0;
@@ -123,7 +123,7 @@ public record KvRestore(
       boolean commits = cut.isCommitted(KeyCodec.attemptOf(held.recordKey()), held.lock());
       int before = state.locks().lockedKeys();
       // A header stands for all write intents that a large, multi-step transaction has in one slot.
-      if (!held.isHeader()) {
+      if (!held.isIntentHeader()) {
         LockRecord locks = Objects.requireNonNull(records.lockRecord(held.recordKey()));
         steps.resolveLocks(held.recordKey(), locks, commits);
       } else {
@@ -164,7 +164,7 @@ public record KvRestore(
       byte[] key, byte[] stored, long oldClockMillis, KvState state, BulkWriter writer) {
     RecordKind kind = RecordKind.of(key);
     RecordValue value = kind.restore(stored, oldClockMillis, ttlShiftMillis);
-    accountFor(key, value, state, writer::putIndexEntry);
+    updateCountersAndIndexes(key, value, state, writer::putIndexEntry);
     writer.put(key, value.bytes());
   }
 
@@ -173,12 +173,12 @@ public record KvRestore(
    * The record's index entries, and the summary (metadata copy) of a large record, are passed to
    * {@code index}.
    */
-  static void accountFor(
+  static void updateCountersAndIndexes(
       byte[] key, RecordValue value, KvState state, BiConsumer<byte[], byte[]> index) {
     RecordKind kind = RecordKind.of(key);
     state.adjustCounts(kind.countedKeys(), kind.countedBytes(key, value));
     if (value instanceof DataRecord record) {
-      state.counters().beforeReplace(key, null, record);
+      state.databaseCounters().beforeReplace(key, null, record);
     }
     kind.forEachIndexKey(key, value, indexKey -> index.accept(indexKey, EMPTY));
     state.summaries().add(key, value, index);
@@ -189,7 +189,7 @@ public record KvRestore(
     OwnedSlots table = OwnedSlots.of(epoch, settings, slots);
     table.forEachOwned(slot -> state.raiseRevision(slot, origin.index()));
     state.assign(table);
-    state.setTransfers(new Transfers(Transfer.done(lastMoveId), Transfer.done(lastMoveId)));
+    state.setSlotMigrations(new MoveStates(MoveState.done(lastMoveId), MoveState.done(lastMoveId)));
     state.commit(origin);
   }
 }

@@ -29,7 +29,11 @@ public record KvSettings(
 
   public static final KvSettings DEFAULT =
       new KvSettings(
-          4 << 10, ValueLimits.LEGACY_MAX_BYTES, 1_024, 3_600_000L, 7L * 24 * 3_600_000L);
+          /* maxKeyBytes= */ 4 << 10,
+          ValueLimits.LEGACY_MAX_BYTES,
+          /* sessionWindow= */ 1_024,
+          /* sessionTtlMillis= */ 3_600_000L,
+          7L * 24 * 3_600_000L);
 
   public KvSettings {
     requireBetween("maxKeyBytes", maxKeyBytes, 1, MAX_KEY_BYTES);

@@ -34,24 +34,24 @@ final class KvState extends MovableState implements QuotaGroup {
   private static final long NOT_LOADED = -1;
 
   private final long[] slotRevisions = new long[Slots.COUNT];
-  private final ChangeHistory history;
+  private final ChangeHistory watchHistory;
 
   /** A Bloom filter that saves the storage lookup for a client's new deduplication session. */
-  private final SessionFilter sessions = new SessionFilter(this);
+  private final SessionFilter sessionFilter = new SessionFilter(this);
 
   private final LockTable locks = new LockTable(this);
   private final RecordSummaries summaries = new RecordSummaries(this);
-  private final DueKeyIndex dueKeys = new DueKeyIndex(this);
+  private final DueKeyIndex fieldExpiryIndex = new DueKeyIndex(this);
   private final RecentWatches watches = new RecentWatches();
   private final ResolveThrottle resolveThrottle = new ResolveThrottle();
   private final ReservationTable reservations = new ReservationTable();
-  private final DatabaseCounters counters;
+  private final DatabaseCounters databaseCounters;
   private final InvalidationLog invalidationLog;
   private final QuotaLedger quotas;
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private long requests;
-  private final SlotSampler sampler = new SlotSampler();
+  private final SlotSampler slotSampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
     this(engine, historyBytes, InvalidationLog.MAX_CHANGES, new LargeValues(0));
@@ -59,9 +59,9 @@ final class KvState extends MovableState implements QuotaGroup {
 
   KvState(KvEngine engine, int historyBytes, int maxInvalidations, LargeValues largeValues) {
     super(engine);
-    counters = new DatabaseCounters(engine, this);
+    databaseCounters = new DatabaseCounters(engine, this);
     invalidationLog = new InvalidationLog(maxInvalidations);
-    history = new ChangeHistory(historyBytes, largeValues);
+    watchHistory = new ChangeHistory(historyBytes, largeValues);
     quotas = new QuotaLedger(this, this, historyBytes);
     load();
   }
@@ -72,10 +72,10 @@ final class KvState extends MovableState implements QuotaGroup {
     super.load();
     invalidationLog.stop();
     summaries.load();
-    dueKeys.load();
-    sessions.reset();
+    fieldExpiryIndex.load();
+    sessionFilter.reset();
     locks.load();
-    history.reset(applied().index());
+    watchHistory.reset(applied().index());
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
     slotTableRecord = slotTable.encode();
@@ -84,12 +84,12 @@ final class KvState extends MovableState implements QuotaGroup {
 
   @Override
   protected void loadHeaderExtension(RecordReader header) {
-    counters.load(header);
+    databaseCounters.load(header);
   }
 
   @Override
   protected void writeHeaderExtension(RecordWriter header) {
-    counters.writeTo(header);
+    databaseCounters.writeTo(header);
   }
 
   @Override
@@ -100,19 +100,19 @@ final class KvState extends MovableState implements QuotaGroup {
   @Override
   protected void invalidateCaches(int slot) {
     slotRevisions[slot] = NOT_LOADED;
-    sessions.reset(slot);
+    sessionFilter.reset(slot);
   }
 
   @Override
   protected byte @Nullable [] session(byte[] key) {
-    return sessions.add(key) ? null : get(key);
+    return sessionFilter.add(key) ? null : get(key);
   }
 
   /** Returns the slot's revision, or 0 if the slot has never been written. */
   @Override
   public long revision(int slot) {
     if (slotRevisions[slot] == NOT_LOADED) {
-      byte[] record = get(KeyCodec.slot(slot));
+      byte[] record = get(KeyCodec.slotRevisionKey(slot));
       slotRevisions[slot] = record == null ? 0 : RecordFormat.slotRevision(record);
     }
     return slotRevisions[slot];
@@ -123,7 +123,7 @@ final class KvState extends MovableState implements QuotaGroup {
     long current = revision(slot);
     long next = Math.max(current + 1, min);
     replace(
-        KeyCodec.slot(slot),
+        KeyCodec.slotRevisionKey(slot),
         current == 0 ? null : RecordFormat.slotRecord(current),
         RecordFormat.slotRecord(next));
     slotRevisions[slot] = next;
@@ -142,16 +142,16 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   /** Returns the index of Redis hashes by the time at which they have expired fields to remove. */
-  DueKeyIndex dueKeys() {
-    return dueKeys;
+  DueKeyIndex fieldExpiryIndex() {
+    return fieldExpiryIndex;
   }
 
   /**
    * Returns the key counts of the Redis databases, which are stored at the end of the state's
    * header record.
    */
-  DatabaseCounters counters() {
-    return counters;
+  DatabaseCounters databaseCounters() {
+    return databaseCounters;
   }
 
   /** Returns the advisory key reservations that keep optimistic transactions from starving. */
@@ -168,7 +168,7 @@ final class KvState extends MovableState implements QuotaGroup {
    * state creates one store and keeps it.
    */
   RecordStore openRecords(ExpiryIndex expiry) {
-    expiry.setListener(counters.due());
+    expiry.setListener(databaseCounters.dueKeyCounter());
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
     return new RecordStore(
         this,
@@ -176,8 +176,8 @@ final class KvState extends MovableState implements QuotaGroup {
         table,
         locks,
         summaries,
-        quotas.andThen(counters).andThen(dueKeys),
-        history::expire,
+        quotas.andThen(databaseCounters).andThen(fieldExpiryIndex),
+        watchHistory::expire,
         invalidationLog);
   }
 
@@ -198,8 +198,8 @@ final class KvState extends MovableState implements QuotaGroup {
     return invalidationLog;
   }
 
-  ChangeHistory history() {
-    return history;
+  ChangeHistory watchHistory() {
+    return watchHistory;
   }
 
   OwnedSlots slotTable() {
@@ -216,7 +216,7 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   void assign(OwnedSlots table) {
-    quotas.reassign(slotTable::owns, table::owns);
+    quotas.onOwnedSlotsChanged(slotTable::owns, table::owns);
     servedSlotsChanged();
     store(table);
   }
@@ -231,22 +231,24 @@ final class KvState extends MovableState implements QuotaGroup {
   private void store(OwnedSlots table) {
     slotTable = table;
     slotTableRecord = table.encode();
-    staged().put(KeyCodec.SLOT_TABLE, slotTableRecord);
+    stagedWrites().put(KeyCodec.SLOT_TABLE, slotTableRecord);
   }
 
   /** Returns whether clients may read and write the slot. */
   @Override
   public boolean serves(int slot) {
-    return slotTable.owns(slot) && !transfers().isInHandover(slot);
+    return slotTable.owns(slot) && !slotMigrations().isInHandover(slot);
   }
 
   /** Returns the error status for a request to a slot that this group does not serve. */
   Status notServedStatus(int slot) {
-    return transfers().isInHandover(slot) ? Status.STATUS_SLOT_MOVING : Status.STATUS_WRONG_SHARD;
+    return slotMigrations().isInHandover(slot)
+        ? Status.STATUS_SLOT_MOVING
+        : Status.STATUS_WRONG_SHARD;
   }
 
   @Override
-  public long epoch() {
+  public long slotTableEpoch() {
     return slotTable.epoch();
   }
 
@@ -261,19 +263,19 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   @Override
-  protected void acquire(BitSet slots, MovedIn arrival) {
+  protected void acquireSlots(BitSet slots, MovedIn arrival) {
     assign(slotTable.with(slots, arrival.getEpoch()));
-    history.recordSlotArrival(arrival);
+    watchHistory.recordSlotArrival(arrival);
   }
 
   @Override
-  protected void release(BitSet slots, long moveEpoch) {
+  protected void releaseSlots(BitSet slots, long moveEpoch) {
     assign(slotTable.without(slots, moveEpoch));
   }
 
   @Override
   protected long entryIndex() {
-    return history.index();
+    return watchHistory.index();
   }
 
   /** Counts a client request, so that a move can detect whether it competes with clients. */
@@ -284,30 +286,30 @@ final class KvState extends MovableState implements QuotaGroup {
   /** Counts a client request for a key in the given slot. */
   void countRequest(int slot) {
     countRequest();
-    sampler.count(slot);
+    slotSampler.count(slot);
   }
 
   /** Counts reads that a balancer has served from its cache. May be called from any thread. */
   void countCachedReads(int count, List<Integer> sampledSlots) {
-    sampler.countReported(count, sampledSlots);
+    slotSampler.countCachedReads(count, sampledSlots);
   }
 
-  SlotSampler sampler() {
-    return sampler;
+  SlotSampler slotSampler() {
+    return slotSampler;
   }
 
   @Override
   protected long requestCount() {
-    return requests + sampler.reported();
+    return requests + slotSampler.cachedReads();
   }
 
   @Override
-  protected byte[] groupRecord() {
+  protected byte[] groupMetadataRecord() {
     // Empty sections are omitted, so that a group that has never had a move or a quota has the same
     // state hash in every release.
     RecordWriter writer = new RecordWriter(0).writeBytes(slotTableRecord);
-    if (transfers().hasEverMoved()) {
-      writer.writeBytes(transfers().encode());
+    if (slotMigrations().hasEverMoved()) {
+      writer.writeBytes(slotMigrations().encode());
     }
     return writer.writeBytes(quotas.rulesRecord()).toArray();
   }
@@ -316,7 +318,7 @@ final class KvState extends MovableState implements QuotaGroup {
     return new KvStats(
         applied(),
         keys(),
-        keyBytes(),
+        keyAndValueBytes(),
         clockMillis(),
         slotTable.epoch(),
         slotTable.ownedCount(),

@@ -125,7 +125,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             new KvState(
                 opened, Math.min(historyBytes, MAX_HISTORY_BYTES), maxInvalidations, largeValues));
     this.options = options;
-    sampler = state().sampler();
+    sampler = state().slotSampler();
     records = state().openRecords(expiry());
     KeyValues keyValues = new KeyValues(state(), records);
     quotas = new QuotaSteps(engine, state(), state(), state().quotas(), records, keyValues::evict);
@@ -153,8 +153,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected void beginEntry(CommittedEntry entry) {
-    state().history().begin(entry.index());
-    state().deferredExpiry().resume(expiry());
+    state().watchHistory().begin(entry.index());
+    state().deferredExpiry().reinsert(expiry());
     // Reset this entry's budget for deleting the parts (sub-records) of removed collections.
     records.parts().beginSweep();
   }
@@ -162,7 +162,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** Removes an expired record, or defers that until its slot's migration has ended. */
   @Override
   protected void sweep(ExpiryIndex.DueEntry due) {
-    if (state().transfers().isMoving(KeyCodec.slotOf(due.recordKey()))) {
+    if (state().slotMigrations().isMoving(KeyCodec.slotOf(due.recordKey()))) {
       state().deferredExpiry().defer(due, expiry());
     } else {
       records.expire(due);
@@ -252,7 +252,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   protected void onStateChanged() {
     state().invalidationLog().publish(applied().index());
-    state().counters().afterCommit();
+    state().databaseCounters().afterCommit();
     stats = state().stats();
   }
 
@@ -273,7 +273,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
    */
   public List<String> auditDatabaseCounts() {
     checkUsable();
-    return state().counters().audit();
+    return state().databaseCounters().audit();
   }
 
   /** Returns a description of each quota counter that differs from a full scan. Slow. */
@@ -292,7 +292,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (state().slotTable().epoch() == 0 && options.initialEpoch() != 0) {
       return Optional.of(new Wake(0, initialAssignment()));
     }
-    if (state().deferredExpiry().canResume()) {
+    if (state().deferredExpiry().hasEntriesToReinsert()) {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
     byte[] quotaScanStep = quotas.nextScanStep();
@@ -300,7 +300,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
       return Optional.of(new Wake(0, quotaScanStep));
     }
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
-    return hasBackgroundExpiry() || options.level().getAsInt() < Levels.V0_6
+    return hasBackgroundExpiry() || options.featureLevel().getAsInt() < Levels.V0_6
         ? sweep
         : sweep.map(due ->
             new Wake(Math.max(0, due.atMillis() - ENABLE_AHEAD_MILLIS), ENABLE_BACKGROUND_EXPIRY));

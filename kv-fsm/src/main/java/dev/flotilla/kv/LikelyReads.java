@@ -48,7 +48,7 @@ final class LikelyReads {
   private static void add(Command command, List<byte[]> keys) {
     ByteString key = keyOf(command);
     if (!key.isEmpty()) {
-      keys.add(KeyCodec.data(key));
+      keys.add(KeyCodec.dataKey(key));
     }
   }
 
@@ -57,7 +57,7 @@ final class LikelyReads {
         .filter(command -> CommandOperation.of(command).valueBytes(command) <= MAX_BYTES)
         .map(LikelyReads::keyOf)
         .filter(key -> !key.isEmpty() && !newKeys.contains(key))
-        .map(KeyCodec::data)
+        .map(KeyCodec::dataKey)
         .toList();
   }
 

@@ -49,13 +49,13 @@ final class NewKeys {
       return new HashSet<>();
     }
     Set<ByteString> keys = new HashSet<>(ascending);
-    byte[] end = KeyCodec.ordered(ascending.getLast());
+    byte[] end = KeyCodec.orderedIndexKey(ascending.getLast());
     int[] remaining = {ascending.size() / PUTS_PER_STORED_KEY};
-    state.scanArea(
-        KeyCodec.ordered(ascending.getFirst()),
+    state.scanWithinPrefix(
+        KeyCodec.orderedIndexKey(ascending.getFirst()),
         Arrays.copyOf(end, end.length + 1),
         (stored, _) -> {
-          keys.remove(KeyCodec.userKeyOfOrdered(stored));
+          keys.remove(KeyCodec.userKeyOfIndexKey(stored));
           return --remaining[0] > 0;
         });
     return remaining[0] > 0 ? keys : new HashSet<>();

@@ -1,6 +1,6 @@
 package dev.flotilla.kv;
 
-import dev.flotilla.kv.move.Transfers;
+import dev.flotilla.kv.move.MoveStates;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
@@ -13,7 +13,7 @@ import java.util.function.IntConsumer;
 /**
  * The immutable slot table of a group: the slots that it owns at one epoch (version of the slot
  * assignment), and its replicated settings. During a move (slot migration), the source group owns a
- * slot until it releases the slot, even after it has stopped serving it. {@link Transfers} tracks
+ * slot until it releases the slot, even after it has stopped serving it. {@link MoveStates} tracks
  * the state of moves.
  */
 final class OwnedSlots {

@@ -54,7 +54,7 @@ final class QueryExecutor {
     this.engine = engine;
     this.state = state;
     this.records = records;
-    this.counts = new CountQueries(state, records, state.counters());
+    this.counts = new CountQueries(state, records, state.databaseCounters());
   }
 
   /**
@@ -85,7 +85,7 @@ final class QueryExecutor {
               query.getState().getFollowsMoves(),
               () ->
                   state
-                      .history()
+                      .watchHistory()
                       .resultWithBounds()
                       .setState(
                           StoreState.newBuilder().setReclaiming(engine.usage().reclaiming())));
@@ -103,7 +103,8 @@ final class QueryExecutor {
       // The Redis hashes that have expired fields to remove.
       case DUE_KEYS ->
           result(state, Status.STATUS_OK, nowMillis)
-              .setDueKeys(state.dueKeys().list(query.getDueKeys(), nowMillis, state::serves))
+              .setDueKeys(
+                  state.fieldExpiryIndex().list(query.getDueKeys(), nowMillis, state::serves))
               .build();
       case OP_NOT_SET -> {
         QuotaResult quotaResult = quotas.query(bytes, fromNode, nowMillis);
@@ -117,20 +118,20 @@ final class QueryExecutor {
     if (query.getList().hasSlots()) {
       return new SlotListing(engine, state, records, query, nowMillis).run();
     }
-    return state.transfers().hasEverMoved() && !query.getList().getFollowsMoves()
+    return state.slotMigrations().hasEverMoved() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, OUTDATED_CLIENT_MESSAGE)
         : new KeyListing(engine, state, records, query, nowMillis).run();
   }
 
   private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, long nowMillis) {
-    var result = state.history().read(query);
-    state.watches().record(query, result.getEvents(), nowMillis);
+    var result = state.watchHistory().read(query);
+    state.watches().recordDeliveredEvents(query, result.getEvents(), nowMillis);
     return result;
   }
 
   private MessageLite queryHistory(
       boolean followsMoves, Supplier<dev.flotilla.proto.mvcc.v1.QueryResult.Builder> read) {
-    if (state.transfers().hasEverMoved() && !followsMoves) {
+    if (state.slotMigrations().hasEverMoved() && !followsMoves) {
       return dev.flotilla.proto.mvcc.v1.QueryResult.newBuilder()
           .setStatus(dev.flotilla.proto.mvcc.v1.Status.STATUS_INVALID)
           .setMessage(OUTDATED_CLIENT_MESSAGE)
@@ -138,7 +139,7 @@ final class QueryExecutor {
     }
     return read.get()
         .setEpoch(state.slotTable().epoch())
-        .setFrozen(state.transfers().hasSlotsInHandover())
+        .setFrozen(state.slotMigrations().hasSlotsInHandover())
         .build();
   }
 
@@ -159,7 +160,7 @@ final class QueryExecutor {
       // This status also means "retry shortly" for a locked key.
       return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(lock.toProto()).build();
     }
-    DataRecord record = records.data(KeyCodec.data(slot, key));
+    DataRecord record = records.data(KeyCodec.dataKey(slot, key));
     if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }

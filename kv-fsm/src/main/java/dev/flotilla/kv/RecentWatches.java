@@ -18,12 +18,12 @@ final class RecentWatches {
   /** How long a watch is remembered. A watcher requests no events while it drains its buffers. */
   private static final long RETENTION_MILLIS = 30_000;
 
-  private record Watch(KeyInterval keys, int messagesPerDelete) {}
+  private record Watch(KeyInterval keys, int watchMessagesPerDelete) {}
 
   /** The time at which each watch last received a delete, oldest first. */
   private final SequencedMap<Watch, Long> lastDeleteMillis = new LinkedHashMap<>();
 
-  void record(ReadEvents query, EventPage sent, long nowMillis) {
+  void recordDeliveredEvents(ReadEvents query, EventPage sent, long nowMillis) {
     // A watch that filters by value type only wakes blocked Redis commands, and sends no messages.
     if (query.getOmitTypes() != 0
         || sent.getEventsList().stream().noneMatch(RecentWatches::isDelete)) {
@@ -52,11 +52,11 @@ final class RecentWatches {
    * Returns the maximum number of messages that one watcher receives per delete in the range, or 0
    * if the range has no watchers.
    */
-  int messagesPerDelete(KeyInterval range, long nowMillis) {
+  int watchMessagesPerDelete(KeyInterval range, long nowMillis) {
     lastDeleteMillis.values().removeIf(millis -> nowMillis - millis > RETENTION_MILLIS);
     return lastDeleteMillis.keySet().stream()
         .filter(watch -> !watch.keys.intersect(range).isEmpty())
-        .mapToInt(Watch::messagesPerDelete)
+        .mapToInt(Watch::watchMessagesPerDelete)
         .max()
         .orElse(0);
   }

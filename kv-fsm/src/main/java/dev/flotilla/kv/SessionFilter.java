@@ -82,9 +82,9 @@ final class SessionFilter {
    */
   private boolean addStored(int slot) {
     int[] seen = {0};
-    state.scanArea(
+    state.scanWithinPrefix(
         KeyCodec.session(slot, 0, 0),
-        KeyCodec.data(slot, ByteString.EMPTY),
+        KeyCodec.dataKey(slot, ByteString.EMPTY),
         (key, _) -> {
           set(slot, key);
           return ++seen[0] < BITS;

@@ -115,8 +115,8 @@ final class SlotListing {
       }
       if (range.contains(from)) {
         engine.scan(
-            KeyCodec.data(slot, from),
-            end == null ? KeyCodec.afterData(slot) : KeyCodec.data(slot, end),
+            KeyCodec.dataKey(slot, from),
+            end == null ? KeyCodec.afterData(slot) : KeyCodec.dataKey(slot, end),
             this::visit);
       }
       if (!resumeKey.isEmpty()) {

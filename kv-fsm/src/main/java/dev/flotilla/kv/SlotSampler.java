@@ -16,9 +16,10 @@ public final class SlotSampler {
   private static final int RESERVOIR_SIZE = 512;
 
   /**
-   * Bounds the work of one call of {@link #countReported}. No balancer reports this many requests.
+   * Bounds the work of one call of {@link #countCachedReads}. No balancer reports this many
+   * requests.
    */
-  private static final int MAX_REPORTED = 1 << 20;
+  private static final int MAX_CACHED_READS = 1 << 20;
 
   /**
    * The busiest slot of a sampling interval.
@@ -35,7 +36,7 @@ public final class SlotSampler {
   private int random = 1;
   private final short[] reservoir = new short[RESERVOIR_SIZE];
   private long samples;
-  private long reported;
+  private long cachedReads;
 
   void count(int slot) {
     if (--untilNextSample <= 0) {
@@ -53,10 +54,10 @@ public final class SlotSampler {
   }
 
   /** Counts requests that a balancer has served from its cache, given a sample of their slots. */
-  synchronized void countReported(int requests, List<Integer> slots) {
-    reported += requests;
+  synchronized void countCachedReads(int requests, List<Integer> slots) {
+    cachedReads += requests;
     if (!slots.isEmpty()) {
-      for (int left = (Math.min(requests, MAX_REPORTED) + nextRandom(PERIOD)) / PERIOD;
+      for (int left = (Math.min(requests, MAX_CACHED_READS) + nextRandom(PERIOD)) / PERIOD;
           left > 0;
           left--) {
         addSample(Math.floorMod(slots.get(nextRandom(slots.size())), Slots.COUNT));
@@ -64,9 +65,9 @@ public final class SlotSampler {
     }
   }
 
-  /** Returns the total number of requests passed to {@link #countReported}. */
-  synchronized long reported() {
-    return reported;
+  /** Returns the total number of requests passed to {@link #countCachedReads}. */
+  synchronized long cachedReads() {
+    return cachedReads;
   }
 
   private void addSample(int slot) {

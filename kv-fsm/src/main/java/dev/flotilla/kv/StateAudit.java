@@ -57,7 +57,8 @@ public record StateAudit(
     for (KeyLock lock : state.locks().locksFrom(ByteString.EMPTY)) {
       if (lock.isPastExpiry(state.clockMillis())) {
         sums.deferred.add(
-            ByteBuffer.wrap(RecordKeys.expiry(lock.expiresAtMillis(), KeyCodec.data(lock.key()))));
+            ByteBuffer.wrap(
+                RecordKeys.expiry(lock.expiresAtMillis(), KeyCodec.dataKey(lock.key()))));
       }
       sums.actualIndexHash += hashOf(lock.key(), lock.lock().getNumber());
     }
@@ -67,20 +68,20 @@ public record StateAudit(
         .forEach((key, decision) ->
             sums.actualIndexHash += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
-    sums.actualIndexHash += state.dueKeys().digest();
-    sums.expectedIndexHash += state.counters().audit().size();
+    sums.actualIndexHash += state.fieldExpiryIndex().digest();
+    sums.expectedIndexHash += state.databaseCounters().audit().size();
     sums.expectedIndexHash += state.summaries().countMismatches();
     sums.expectedIndexHash += QuotaAudit.findMismatches(engine, state.quotas(), state).size();
     sums.owners.forEach((parts, owners) -> {
       // Migrating slots are exempt, because a migration copies and deletes their records one by
       // one.
-      if (owners != 1 && !state.transfers().isMoving(KeyCodec.slotOf(parts))) {
+      if (owners != 1 && !state.slotMigrations().isMoving(KeyCodec.slotOf(parts))) {
         sums.expectedIndexHash += StateDigest.change(parts, null, EMPTY);
       }
     });
     sums.missingIntents.forEach((header, missing) ->
         sums.expectedIndexHash +=
-            state.transfers().isMoving(KeyCodec.slotOf(header)) ? 0 : Math.abs(missing));
+            state.slotMigrations().isMoving(KeyCodec.slotOf(header)) ? 0 : Math.abs(missing));
     return new StateAudit(
         state.stateHash(sums.digest),
         sums.keys,
@@ -127,7 +128,7 @@ public record StateAudit(
       int slot = KeyCodec.slotOf(key);
       // Key prefixes above the slots hold the indexes and, last, the group's metadata. PENDING_KEYS
       // indexes the keys that intents are about to create.
-      if (slot == RecordKeys.GROUP) {
+      if (slot == RecordKeys.GROUP_METADATA) {
         return false;
       }
       if (slot == KeyCodec.DEFERRED_EXPIRY || deferred.contains(ByteBuffer.wrap(key))) {
@@ -174,7 +175,7 @@ public record StateAudit(
       }
       byte[] expiry =
           RecordKeys.expiry(
-              intent.entry().expiresAtMillis(), KeyCodec.data(slot, KeyCodec.keyOfIntent(key)));
+              intent.entry().expiresAtMillis(), KeyCodec.dataKey(slot, KeyCodec.keyOfIntent(key)));
       if (due.contains(ByteBuffer.wrap(expiry)) && deferred.add(ByteBuffer.wrap(expiry))) {
         // Undo the hash that was added when the scan visited the key's data record.
         expectedIndexHash -= StateDigest.change(expiry, null, EMPTY);

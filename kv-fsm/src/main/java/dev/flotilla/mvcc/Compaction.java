@@ -64,7 +64,7 @@ final class Compaction {
     record StoredEvent(byte[] key, byte[] record) {}
     List<StoredEvent> events = new ArrayList<>();
     int limit = state.settings().cleanupBatchSize();
-    state.scanArea(
+    state.scanWithinPrefix(
         MvccKeys.event(state.removedRevision(), state.removedOffset()),
         MvccKeys.event(state.compactRevision(), 0),
         (key, record) -> events.add(new StoredEvent(key, record)) && events.size() < limit);
@@ -73,7 +73,7 @@ final class Compaction {
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
       if (change.delete()) {
         // A large delete may not have moved the value to the history yet.
-        state.deferredDeletes().finish(change.key());
+        state.deferredDeletes().moveToHistory(change.key());
       }
       byte[] replaced = state.get(past);
       if (replaced != null) {

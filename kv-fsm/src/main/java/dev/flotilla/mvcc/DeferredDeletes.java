@@ -19,7 +19,7 @@ final class DeferredDeletes {
   private static final int FORMAT = 1;
   private static final byte[] EMPTY = new byte[0];
   private static final byte[] FIRST = MvccKeys.deferred(ByteString.EMPTY);
-  private static final int STEP_BYTES = 2 << 20;
+  private static final int MAX_BATCH_BYTES = 2 << 20;
 
   private final MvccState state;
 
@@ -71,7 +71,7 @@ final class DeferredDeletes {
    * Moves the key's value to the history if its delete was deferred. Returns the number of bytes
    * moved.
    */
-  int finish(ByteString key) {
+  int moveToHistory(ByteString key) {
     byte[] position = mayExist ? state.get(MvccKeys.deferred(key)) : null;
     if (position == null) {
       return 0;
@@ -92,8 +92,8 @@ final class DeferredDeletes {
     }
     int bytes = 0;
     for (ByteString key : firstKeys(state.settings().cleanupBatchSize())) {
-      bytes += finish(key);
-      if (bytes >= STEP_BYTES) {
+      bytes += moveToHistory(key);
+      if (bytes >= MAX_BATCH_BYTES) {
         break;
       }
     }
@@ -102,7 +102,7 @@ final class DeferredDeletes {
 
   private List<ByteString> firstKeys(int limit) {
     List<ByteString> keys = new ArrayList<>();
-    state.scanArea(
+    state.scanWithinPrefix(
         FIRST, (key, _) -> keys.add(MvccKeys.userKeyOfDeferred(key)) && keys.size() < limit);
     return keys;
   }

@@ -59,7 +59,7 @@ final class EventReader {
     EventPage read() {
       KeyInterval interval =
           query.getKey().isEmpty() ? null : KeyInterval.of(query.getKey(), query.getRangeEnd());
-      state.scanArea(
+      state.scanWithinPrefix(
           MvccKeys.event(query.getRevision(), query.getOffset()),
           (key, record) -> {
             if (++scanned > MAX_SCANNED || changes.size() == MAX_EVENTS) {

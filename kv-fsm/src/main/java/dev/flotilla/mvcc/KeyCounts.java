@@ -174,7 +174,7 @@ final class KeyCounts {
         return false;
       }
       List<VersionedStore.Change> changes = new ArrayList<>();
-      state.scanArea(
+      state.scanWithinPrefix(
           MvccKeys.event(Math.min(revision, target) + 1, 0),
           MvccKeys.event(Math.max(revision, target) + 1, 0),
           (key, record) ->

@@ -76,7 +76,7 @@ final class KeyScan {
       return;
     }
     ByteString end = interval.end();
-    state.scanArea(
+    state.scanWithinPrefix(
         MvccKeys.current(interval.start()),
         end == null ? null : MvccKeys.current(end),
         (key, record) -> {
@@ -131,7 +131,7 @@ final class KeyScan {
       while (cursor.next != null) {
         byte[] from = cursor.next;
         cursor.next = null;
-        state.scanArea(from, to, cursor::visit);
+        state.scanWithinPrefix(from, to, cursor::visit);
       }
       return cursor.end == null ? end : cursor.end;
     }

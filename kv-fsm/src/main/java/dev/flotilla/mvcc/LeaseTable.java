@@ -105,7 +105,7 @@ final class LeaseTable {
 
   boolean isEmpty() {
     boolean[] empty = {true};
-    state.scanArea(
+    state.scanWithinPrefix(
         MvccKeys.lease(0),
         (_, _) -> {
           empty[0] = false;
@@ -258,7 +258,7 @@ final class LeaseTable {
   private List<ByteString> keys(long id, ByteString from, int limit) {
 
     List<ByteString> keys = new ArrayList<>();
-    state.scanArea(
+    state.scanWithinPrefix(
         MvccKeys.attachment(id, from),
         MvccKeys.afterAttachments(id),
         (key, record) -> keys.add(MvccKeys.userKeyOfAttachment(key)) && keys.size() < limit);
@@ -293,7 +293,7 @@ final class LeaseTable {
   /** Returns one page of lease ids, starting at the given storage key. */
   LeasePage list(byte[] from) {
     LeasePage.Builder page = LeasePage.newBuilder();
-    state.scanArea(
+    state.scanWithinPrefix(
         from,
         (key, record) -> {
           Lease lease = Lease.decode(record);

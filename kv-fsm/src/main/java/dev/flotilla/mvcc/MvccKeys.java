@@ -33,14 +33,14 @@ final class MvccKeys {
   private MvccKeys() {}
 
   static byte[] session(long clientHigh, long clientLow) {
-    byte[] key = RecordKeys.allocate(SESSION, 16);
+    byte[] key = RecordKeys.allocateWithPrefix(SESSION, 16);
     RecordKeys.putLong(key, AREA_BYTES, clientHigh);
     RecordKeys.putLong(key, AREA_BYTES + 8, clientLow);
     return key;
   }
 
   static byte[] lease(long id) {
-    byte[] key = RecordKeys.allocate(LEASE, 8);
+    byte[] key = RecordKeys.allocateWithPrefix(LEASE, 8);
     RecordKeys.putLong(key, AREA_BYTES, id);
     return key;
   }
@@ -59,7 +59,7 @@ final class MvccKeys {
    * prefix of all attachments of the lease.
    */
   static byte[] attachment(long id, ByteString userKey) {
-    byte[] key = RecordKeys.allocate(LEASE_KEY, 8 + userKey.size());
+    byte[] key = RecordKeys.allocateWithPrefix(LEASE_KEY, 8 + userKey.size());
     RecordKeys.putLong(key, AREA_BYTES, id);
     userKey.copyTo(key, AREA_BYTES + 8);
     return key;
@@ -78,13 +78,13 @@ final class MvccKeys {
   }
 
   static byte[] current(ByteString userKey) {
-    byte[] key = RecordKeys.allocate(CURRENT, userKey.size());
+    byte[] key = RecordKeys.allocateWithPrefix(CURRENT, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
   }
 
   static byte[] deferred(ByteString userKey) {
-    byte[] key = RecordKeys.allocate(DEFERRED, userKey.size());
+    byte[] key = RecordKeys.allocateWithPrefix(DEFERRED, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
   }
@@ -106,7 +106,7 @@ final class MvccKeys {
     for (int i = 0; i < userKey.size(); i++) {
       zeros += userKey.byteAt(i) == 0 ? 1 : 0;
     }
-    byte[] key = RecordKeys.allocate(PAST, userKey.size() + zeros + 2 + REVISION_BYTES);
+    byte[] key = RecordKeys.allocateWithPrefix(PAST, userKey.size() + zeros + 2 + REVISION_BYTES);
     int at = AREA_BYTES;
     for (int i = 0; i < userKey.size(); i++) {
       byte next = userKey.byteAt(i);
@@ -132,7 +132,7 @@ final class MvccKeys {
   }
 
   static byte[] event(long revision, int offset) {
-    byte[] key = RecordKeys.allocate(EVENT, REVISION_BYTES);
+    byte[] key = RecordKeys.allocateWithPrefix(EVENT, REVISION_BYTES);
     putRevision(key, AREA_BYTES, revision, offset);
     return key;
   }

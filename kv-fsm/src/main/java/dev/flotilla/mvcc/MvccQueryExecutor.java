@@ -77,7 +77,7 @@ final class MvccQueryExecutor {
             result.setState(
                 StoreState.newBuilder()
                     .setKeys(state.keys())
-                    .setBytes(state.keyBytes())
+                    .setBytes(state.keyAndValueBytes())
                     .setHash(state.keyspaceHash())
                     .setClockMillis(nowMillis)
                     .setDiskBytes(engine.usage().diskBytes())

@@ -42,7 +42,16 @@ public record MvccSettings(
    */
   public static final MvccSettings DEFAULT =
       new MvccSettings(
-          3 << 19, 128, 100_000, 4 << 20, 2, 1_000, 1_024, 3_600_000L, 7L * 24 * 3_600_000L, 0);
+          /* maxCommandBytes= */ 3 << 19,
+          /* maxOperations= */ 128,
+          /* maxChanges= */ 100_000,
+          /* maxResultBytes= */ 4 << 20,
+          /* minLeaseSeconds= */ 2,
+          /* cleanupBatchSize= */ 1_000,
+          /* sessionWindow= */ 1_024,
+          /* sessionTtlMillis= */ 3_600_000L,
+          7L * 24 * 3_600_000L,
+          /* keepRevisions= */ 0);
 
   public MvccSettings {
     requireUpTo("maxCommandBytes", maxCommandBytes, MAX_BYTES);

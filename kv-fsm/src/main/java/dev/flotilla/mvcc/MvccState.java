@@ -48,7 +48,7 @@ final class MvccState extends ReplicatedState {
   MvccState(KvEngine engine) {
     super(engine);
     load();
-    beforeCommit(() -> staged().put(MvccKeys.STORE, groupRecord()));
+    beforeCommit(() -> stagedWrites().put(MvccKeys.STORE, groupMetadataRecord()));
   }
 
   @Override
@@ -80,7 +80,7 @@ final class MvccState extends ReplicatedState {
   }
 
   @Override
-  protected byte[] groupRecord() {
+  protected byte[] groupMetadataRecord() {
     RecordWriter writer =
         new RecordWriter(80)
             .writeByte(FORMAT)

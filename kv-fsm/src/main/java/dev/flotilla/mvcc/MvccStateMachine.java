@@ -119,7 +119,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
         state.revision(),
         state.compactRevision(),
         state.keys(),
-        state.keyBytes(),
+        state.keyAndValueBytes(),
         state.clockMillis());
   }
 

@@ -94,7 +94,7 @@ final class TxnCheck {
    * The write set of a list of operations. A key must not be put twice, or both put and deleted. A
    * nested transaction may put a key in both branches, because only one of them is taken.
    */
-  private record Writes(Set<ByteString> containsPut, List<KeyInterval> deletes) {
+  private record Writes(Set<ByteString> puts, List<KeyInterval> deletes) {
 
     static Writes of(List<RequestOp> operations) {
       Writes writes = new Writes(new HashSet<>(), new ArrayList<>());
@@ -130,8 +130,8 @@ final class TxnCheck {
     private void addNested(TxnRequest txn) {
       Writes success = of(txn.getSuccessList());
       Writes failure = of(txn.getFailureList());
-      Set<ByteString> either = new HashSet<>(success.containsPut);
-      either.addAll(failure.containsPut);
+      Set<ByteString> either = new HashSet<>(success.puts);
+      either.addAll(failure.puts);
       addPuts(either);
       deletes.addAll(success.deletes);
       deletes.addAll(failure.deletes);
@@ -139,7 +139,7 @@ final class TxnCheck {
 
     private void addPuts(Set<ByteString> keys) {
       for (ByteString key : keys) {
-        if (!containsPut.add(key) || isDeleted(key)) {
+        if (!puts.add(key) || isDeleted(key)) {
           throw new RefusedException(Status.STATUS_DUPLICATE_KEY);
         }
       }

@@ -77,7 +77,7 @@ final class VersionedStore {
    */
   void put(ByteString key, @Nullable VersionedValue before, ByteString value, long lease) {
     int offset = state.nextChange();
-    state.deferredDeletes().finish(key);
+    state.deferredDeletes().moveToHistory(key);
     long revision = state.revision();
     byte[] after =
         VersionedValue.encode(
@@ -165,7 +165,7 @@ final class VersionedStore {
     }
     // The value has since been replaced, so it is stored under the key's next change.
     @Nullable VersionedValue[] found = new @Nullable VersionedValue[1];
-    state.scanArea(
+    state.scanWithinPrefix(
         MvccKeys.past(change.key(), change.revision(), change.offset() + 1),
         (key, record) -> {
           found[0] = state.deferredDeletes().pastValue(MvccKeys.userKeyOfPast(key), record);

@@ -101,7 +101,7 @@ class ChangeHistoryTest {
   @Test
   void aChangeLargerThanTheHistoryIsReportedAsMissed() {
     ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
-    byte[] key = KeyCodec.data(0, ByteString.copyFromUtf8("k"));
+    byte[] key = KeyCodec.dataKey(0, ByteString.copyFromUtf8("k"));
     small.begin(1);
     small.put(key, 1, ByteString.copyFrom(new byte[1_024]));
     small.begin(2);
@@ -121,7 +121,7 @@ class ChangeHistoryTest {
     for (int index = 1; index <= 5; index++) {
       small.begin(index);
       ByteString key = ByteString.copyFromUtf8(index == 1 ? "small" : "large");
-      small.put(KeyCodec.data(0, key), index, index == 1 ? key : largest);
+      small.put(KeyCodec.dataKey(0, key), index, index == 1 ? key : largest);
     }
     ReadEvents.Builder all = ReadEvents.newBuilder().setKnowsTypes(true);
 
@@ -146,7 +146,7 @@ class ChangeHistoryTest {
     ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
     small.begin(1);
     small.put(
-        KeyCodec.data(0, ByteString.copyFromUtf8("k")), 1, ByteString.copyFrom(new byte[1_024]));
+        KeyCodec.dataKey(0, ByteString.copyFromUtf8("k")), 1, ByteString.copyFrom(new byte[1_024]));
 
     small.reset(0);
 

@@ -75,7 +75,7 @@ class DatabaseCountersTest {
     ReplicatedState earlier =
         new ReplicatedState(replica.engine) {
           @Override
-          protected byte[] groupRecord() {
+          protected byte[] groupMetadataRecord() {
             return new byte[0];
           }
         };

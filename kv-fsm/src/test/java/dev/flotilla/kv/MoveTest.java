@@ -41,7 +41,7 @@ class MoveTest {
         new byte[0],
         null,
         (key, value) ->
-            RecordKeys.area(key) != RecordKeys.GROUP
+            RecordKeys.area(key) != RecordKeys.GROUP_METADATA
                 && records.add(hex.formatHex(key) + "=" + hex.formatHex(value)));
     return records;
   }

@@ -12,14 +12,14 @@ class RecentWatchesTest {
   private final RecentWatches watches = new RecentWatches();
 
   private void send(Event.EventType type, String from, String to) {
-    watches.record(
+    watches.recordDeliveredEvents(
         ReadEvents.newBuilder().setKey(Commands.utf8(from)).setRangeEnd(Commands.utf8(to)).build(),
         EventPage.newBuilder().addEvents(Event.newBuilder().setType(type)).build(),
         0);
   }
 
   private int messages(String prefix, long nowMillis) {
-    return watches.messagesPerDelete(KeyInterval.ofPrefix(Commands.utf8(prefix)), nowMillis);
+    return watches.watchMessagesPerDelete(KeyInterval.ofPrefix(Commands.utf8(prefix)), nowMillis);
   }
 
   @Test

@@ -34,11 +34,12 @@ class RecordFormatTest {
 
   @Test
   void keys() {
-    assertThat(hex(KeyCodec.slot(0x1234))).isEqualTo("123400");
+    assertThat(hex(KeyCodec.slotRevisionKey(0x1234))).isEqualTo("123400");
     assertThat(hex(KeyCodec.session(0x1234, 1, -1)))
         .isEqualTo("1234100000000000000001ffffffffffffffff");
-    assertThat(hex(KeyCodec.data(0x3FFF, ByteString.copyFromUtf8("ab")))).isEqualTo("3fff206162");
-    assertThat(hex(RecordKeys.expiry(258, KeyCodec.data(1, ByteString.copyFromUtf8("ab")))))
+    assertThat(hex(KeyCodec.dataKey(0x3FFF, ByteString.copyFromUtf8("ab"))))
+        .isEqualTo("3fff206162");
+    assertThat(hex(RecordKeys.expiry(258, KeyCodec.dataKey(1, ByteString.copyFromUtf8("ab")))))
         .isEqualTo("fffe00000000000001020001206162");
     assertThat(hex(RecordKeys.group(0))).isEqualTo("ffff00");
     assertThat(hex(KeyCodec.SLOT_TABLE)).isEqualTo("ffff01");

@@ -43,12 +43,12 @@ final class SlotSamplerTest {
   @Test
   void readsFromCachesCountByTheirNumberAndNotByTheirSamples() {
     for (int i = 0; i < 10_000; i++) {
-      sampler.countReported(3, List.of(7, 7, 7));
+      sampler.countCachedReads(3, List.of(7, 7, 7));
     }
-    sampler.countReported(10_000, List.of(1, 2, 3, 4));
+    sampler.countCachedReads(10_000, List.of(1, 2, 3, 4));
     SlotSampler.BusiestSlot busiest = after(20_000, i -> i % 5_000);
 
-    assertThat(sampler.reported()).isEqualTo(40_000);
+    assertThat(sampler.cachedReads()).isEqualTo(40_000);
     assertThat(busiest.slot()).isEqualTo(7);
     assertThat(busiest.share()).isCloseTo(0.5, within(0.07));
     assertThat(busiest.requests()).isCloseTo(60_000, withinPercentage(3));

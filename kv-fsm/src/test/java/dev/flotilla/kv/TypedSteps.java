@@ -92,8 +92,8 @@ final class TypedSteps {
   static int storedParts(KvReplica replica) {
     int[] count = {0};
     replica.engine.scan(
-        KeyCodec.slot(0),
-        KeyCodec.slot(Slots.COUNT),
+        KeyCodec.slotRevisionKey(0),
+        KeyCodec.slotRevisionKey(Slots.COUNT),
         (key, _) -> {
           count[0] += RecordKind.of(key) == RecordKind.PART ? 1 : 0;
           return true;

@@ -167,7 +167,7 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
     // Each event loop has a separate read cache.
-    CacheLoops loops =
+    CacheLoops readCaches =
         new CacheLoops(
             options.eventLoops(),
             network,
@@ -176,8 +176,8 @@ public final class BalancerServer implements AutoCloseable {
             environment,
             options.cacheBytes(),
             new CacheMetrics(registry));
-    closers.push(loops::close);
-    router.readThrough(loops);
+    closers.push(readCaches::close);
+    router.setReadCaches(readCaches);
     LayoutMetrics layoutMetrics = new LayoutMetrics(registry, cluster, router::breakers);
     router.onChange(layout -> {
       requestMetrics.updateGroups(
@@ -215,29 +215,34 @@ public final class BalancerServer implements AutoCloseable {
                     environment,
                     System::currentTimeMillis))
             .orElse(null);
-    ClusterLoad load = createLoadCollector(router, meta, network, closers);
-    LoadMetrics.register(load, router::layout, registry.getPrometheusRegistry());
+    ClusterLoad loadCollector = createLoadCollector(router, meta, network, closers);
+    LoadMetrics.register(loadCollector, router::layout, registry.getPrometheusRegistry());
     // Polls the nodes' status, and streams it to dashboards.
-    ClusterWatch watch =
+    ClusterWatch clusterWatch =
         new ClusterWatch(
             router,
             createMonitor(admin),
             timer,
             System::currentTimeMillis,
-            () -> new TrafficMeter(registry, router::inFlight, load.meter(), System::nanoTime),
+            () ->
+                new TrafficMeter(
+                    registry,
+                    router::inFlight,
+                    loadCollector.recentLoadSupplier(),
+                    System::nanoTime),
             audit::logClusterEvent);
     QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(router), environment);
     closers.push(quotas::close);
-    watch.setQuotaSource(quotas::statuses);
+    clusterWatch.setQuotaSource(quotas::statuses);
     QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::statuses);
     // A site is a data center, and a move is a slot migration.
-    SiteMetrics.register(registry.getPrometheusRegistry(), watch::sites);
-    SiteMetrics.registerRoundTrips(registry.getPrometheusRegistry(), watch::roundTrips);
-    layoutMetrics.registerMoveGauges(watch::progress);
+    SiteMetrics.register(registry.getPrometheusRegistry(), clusterWatch::sites);
+    SiteMetrics.registerRoundTrips(registry.getPrometheusRegistry(), clusterWatch::roundTrips);
+    layoutMetrics.registerMoveGauges(clusterWatch::progress);
     Consumer<ClusterView> health = new HealthMetrics(registry)::update;
     // Clients that connect directly to nodes bypass the balancers, so their request rate comes from
     // the nodes' status.
-    watch.onView(health.andThen(load::updateDirectRate));
+    clusterWatch.onView(health.andThen(loadCollector::updateDirectClientRate));
     AccessControl access =
         new AccessControl(
             createAccessSource(options, router, environment, closers),
@@ -247,7 +252,7 @@ public final class BalancerServer implements AutoCloseable {
     Consumer<MetaCopy> onMetadata =
         copy -> {
           ClusterState.valueLimitOf(copy).ifPresent(admission::updateValueLimit);
-          watch.updateMetadata(copy);
+          clusterWatch.updateMetadata(copy);
           quotas.updateMetadata(copy);
         };
     meta.map(store -> store.follow(StateKeys.PREFIX, onMetadata))
@@ -257,16 +262,16 @@ public final class BalancerServer implements AutoCloseable {
             admission.recorder(),
             options.version(),
             id -> router.layout().group(id).map(GroupView::name).orElse("")));
-    admission.recorder().addListener(load);
+    admission.recorder().addListener(loadCollector);
     // Serves clients' key watches from one shared change feed per group.
-    KeyFeeds feeds = new KeyFeeds(router, router, environment, network.nextLoop());
+    KeyFeeds changeFeeds = new KeyFeeds(router, router, environment, network.nextLoop());
     OperatorServices operator =
         new OperatorServices(
             admin,
             createMonitor(admin),
-            watch,
-            load,
-            quotas.survey(),
+            clusterWatch,
+            loadCollector,
+            quotas.usageCollector(),
             router,
             meta.map(store ->
                     new ClusterOperations(
@@ -282,12 +287,13 @@ public final class BalancerServer implements AutoCloseable {
             // The staleness bound of the optional Redis port that serves stale reads.
             options.redis() == null || options.redis().stale() == null
                 ? null
-                : () -> RedisOptions.staleMillis(router.distanceNanos()));
+                : () -> RedisOptions.maxStalenessMillis(router.wanRttNanos()));
     ExecutorService threads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("web").factory());
     closers.push(threads::shutdownNow); // Interrupts requests that are still waiting.
     BalancerWeb application =
-        new BalancerWeb(new WebServices(router, admission, feeds, operator, registry), threads);
+        new BalancerWeb(
+            new WebServices(router, admission, changeFeeds, operator, registry), threads);
     closers.push(application::close);
     if (options.redis() != null && options.redis().sentinel() != null) {
       ClassPreloader.preloadCommandPath(); // Must finish before /readyz can report readiness.
@@ -296,8 +302,8 @@ public final class BalancerServer implements AutoCloseable {
         WebServer.start(
             options.http(), application.routes(), application, admission, network, registry);
     closers.push(web::close);
-    ClusterSource source = new GrpcClusterSource(cluster.clusterId(), seeds, network);
-    closers.push(source::close);
+    ClusterSource checkpointSource = new GrpcClusterSource(cluster.clusterId(), seeds, network);
+    closers.push(checkpointSource::close);
     for (EtcdOptions etcd : options.etcd()) {
       Optional<BalancerList> balancers =
           BalancerList.join(cluster.groups(), router, environment, etcd.group(), etcd.clientUrl());
@@ -308,7 +314,7 @@ public final class BalancerServer implements AutoCloseable {
               etcd.group(),
               cluster.clusterId(),
               etcd.clientUrl(),
-              new RoutedCluster(router, watch, etcd.group(), balancers, source),
+              new RoutedCluster(router, clusterWatch, etcd.group(), balancers, checkpointSource),
               access,
               environment,
               network.nextLoop(),
@@ -324,28 +330,29 @@ public final class BalancerServer implements AutoCloseable {
       RedisHost host =
           new RedisHost(
               router,
-              feeds::watch,
+              changeFeeds::watch,
               environment,
               admission,
-              load,
+              loadCollector,
               options.version(),
-              watch::keyCount,
+              clusterWatch::keyCount,
               quotas,
               membership);
       closers.push(
-          RedisPort.start(options.redis(), host, loops.all(), registry).withRandomIds()::close);
+          RedisPort.start(options.redis(), host, readCaches.all(), registry).withRandomClientIds()
+              ::close);
     }
     // The cluster watch and the change feeds are closed before the server, which would otherwise
     // wait for their open streams.
-    closers.push(watch::close);
-    closers.push(feeds::close);
+    closers.push(clusterWatch::close);
+    closers.push(changeFeeds::close);
     if (membership != null) {
       closers.push(
-          MemberLifecycle.start(membership, watch, registry.getPrometheusRegistry())::close);
+          MemberLifecycle.start(membership, clusterWatch, registry.getPrometheusRegistry())::close);
     }
-    watch.start();
+    clusterWatch.start();
     String machine = LocalHost.name().orElse(options.http().host());
-    load.start(machine + ":" + web.port(), options.http().host());
+    loadCollector.start(machine + ":" + web.port(), options.http().host());
     startSpringWhenReady(application, router, timer, MAX_READY_CHECKS);
     log.info(
         "balancer of cluster {} listens on {}:{}, {} groups, ring epoch {}",
@@ -388,11 +395,11 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(aggregators::close);
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
-    ClusterLoad load =
+    ClusterLoad loadCollector =
         new ClusterLoad(
             router, meta.orElse(null), aggregators, environment, InstantSource.system());
-    closers.push(load::close);
-    return load;
+    closers.push(loadCollector::close);
+    return loadCollector;
   }
 
   private static AuditTrail createAuditTrail(

@@ -48,8 +48,8 @@ final class MemberLifecycle implements AutoCloseable {
         .labelNames("balancer")
         .callback(row ->
             membership.statuses().stream()
-                .filter(each -> each.runs() || each.hasFailed())
-                .forEach(each -> row.call(each.runs() ? 1 : 0, each.name())))
+                .filter(each -> each.running() || each.hasFailed())
+                .forEach(each -> row.call(each.running() ? 1 : 0, each.name())))
         .register(registry);
     membership.start();
     return new MemberLifecycle(membership);
@@ -59,7 +59,7 @@ final class MemberLifecycle implements AutoCloseable {
     String from = change.from().getBalancer();
     String to = change.to().getBalancer();
     log.info("event=sentinel-master-switched master={} from={} to={}", change.name(), from, to);
-    watch.report(
+    watch.publishEvent(
         Kind.TOPOLOGY,
         Severity.INFO,
         null,

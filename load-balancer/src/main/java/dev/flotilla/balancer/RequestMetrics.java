@@ -45,8 +45,8 @@ public final class RequestMetrics implements RouterEvents {
    */
   private final Map<TxnPath, Map<OutcomeCode, Counter>> transactions;
 
-  private final Counter attempts;
-  private final Counter queued;
+  private final Counter transactionAttempts;
+  private final Counter queuedTransactionAttempts;
 
   public RequestMetrics(MeterRegistry registry, Map<Integer, String> groupNames) {
     this.registry = registry;
@@ -65,11 +65,11 @@ public final class RequestMetrics implements RouterEvents {
             path ->
                 meterPerValue(
                     OutcomeCode.values(), outcome -> transactions(registry, path, outcome)));
-    attempts =
+    transactionAttempts =
         Counter.builder("flotilla_balancer_transaction_attempts")
             .description("Transaction attempts to lock and commit; a conflict causes a retry.")
             .register(registry);
-    queued =
+    queuedTransactionAttempts =
         Counter.builder("flotilla_balancer_transaction_waits")
             .description("Attempts that waited for keys of this balancer's other transactions.")
             .register(registry);
@@ -104,7 +104,7 @@ public final class RequestMetrics implements RouterEvents {
   }
 
   private static <M> Map<Op, M> meterPerOp(Function<Op, M> meter) {
-    return Op.measured().stream().collect(Collectors.toMap(op -> op, meter));
+    return Op.withMetrics().stream().collect(Collectors.toMap(op -> op, meter));
   }
 
   private static final class GroupMeters {
@@ -178,12 +178,12 @@ public final class RequestMetrics implements RouterEvents {
 
   @Override
   public void attemptQueued() {
-    queued.increment();
+    queuedTransactionAttempts.increment();
   }
 
   @Override
   public void attemptBegun() {
-    attempts.increment();
+    transactionAttempts.increment();
   }
 
   @Override

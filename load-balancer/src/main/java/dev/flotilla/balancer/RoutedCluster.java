@@ -24,10 +24,10 @@ import java.util.concurrent.CompletableFuture;
  */
 record RoutedCluster(
     Router router,
-    ClusterWatch watch,
+    ClusterWatch statusMonitor,
     int group,
     Optional<BalancerList> balancers,
-    ClusterSource source)
+    ClusterSource checkpointSource)
     implements HostCluster {
   @Override
   public int featureLevel() {
@@ -36,7 +36,7 @@ record RoutedCluster(
 
   @Override
   public boolean isDiskFull() {
-    return watch.isDiskFull(group);
+    return statusMonitor.isDiskFull(group);
   }
 
   @Override
@@ -52,7 +52,7 @@ record RoutedCluster(
   @Override
   public SourceCheckpoint checkpoint() throws SourceException {
     // The 0 means that no particular node is preferred.
-    return source.checkpoint(group, 0);
+    return checkpointSource.checkpoint(group, 0);
   }
 
   @Override

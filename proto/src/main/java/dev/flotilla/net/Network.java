@@ -86,7 +86,7 @@ public final class Network implements AutoCloseable {
   private final EventLoopGroup loops;
 
   /** The event loop to which this view is pinned by {@link #pinnedTo}, or null. */
-  private final @Nullable EventLoop pinned;
+  private final @Nullable EventLoop pinnedLoop;
 
   private final Class<? extends Channel> channelType;
   private final ConnectionLimit connectionLimit;
@@ -134,11 +134,12 @@ public final class Network implements AutoCloseable {
     partialMessages = new PartialMessages(maxBufferBytes, System::nanoTime, this::disconnect);
     outboundTlsChannels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
     credentials = null;
-    pinned = null;
+    pinnedLoop = null;
   }
 
-  private Network(Network shared, @Nullable Credentials credentials, @Nullable EventLoop pinned) {
-    this.pinned = pinned;
+  private Network(
+      Network shared, @Nullable Credentials credentials, @Nullable EventLoop pinnedLoop) {
+    this.pinnedLoop = pinnedLoop;
     this.loops = shared.loops;
     this.channelType = shared.channelType;
     this.connectionLimit = shared.connectionLimit;
@@ -164,7 +165,7 @@ public final class Network implements AutoCloseable {
       connectionLimit.closeInvalid(identity);
       outboundTlsChannels.forEach(identity::closeIfInvalid);
     });
-    return new Network(this, identity, pinned);
+    return new Network(this, identity, pinnedLoop);
   }
 
   /**
@@ -222,7 +223,7 @@ public final class Network implements AutoCloseable {
   }
 
   public EventLoop nextLoop() {
-    return pinned == null ? loops.next() : pinned;
+    return pinnedLoop == null ? loops.next() : pinnedLoop;
   }
 
   /**

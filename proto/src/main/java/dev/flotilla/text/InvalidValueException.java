@@ -10,7 +10,7 @@ public final class InvalidValueException extends IllegalArgumentException {
   /** The maximum length of a value, which bounds a parser's work and the length of a message. */
   private static final int MAX_CHARS = 80;
 
-  private final String found;
+  private final String inputDescription;
   private final String reason;
 
   /**
@@ -20,8 +20,8 @@ public final class InvalidValueException extends IllegalArgumentException {
    * @param reason a further explanation, or empty if none is needed
    */
   public InvalidValueException(String expected, String text, String reason) {
-    super("expected " + expected + ", " + found(text, reason));
-    this.found = found(text, reason);
+    super("expected " + expected + ", " + inputDescription(text, reason));
+    this.inputDescription = inputDescription(text, reason);
     this.reason = reason;
   }
 
@@ -29,11 +29,11 @@ public final class InvalidValueException extends IllegalArgumentException {
    * Returns the end of the message, such as {@code found "1M"; ...}, for a caller that supplies its
    * own examples.
    */
-  public String found() {
-    return found;
+  public String inputDescription() {
+    return inputDescription;
   }
 
-  private static String found(String text, String reason) {
+  private static String inputDescription(String text, String reason) {
     return "found " + quote(text) + (reason.isEmpty() ? "" : "; " + reason);
   }
 

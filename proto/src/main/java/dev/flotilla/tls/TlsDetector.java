@@ -37,7 +37,7 @@ public final class TlsDetector extends OptionalSslHandler {
   }
 
   /** Returns whether the connection sent plain text to a TLS port. */
-  public static boolean isPlainText(Channel connection) {
+  public static boolean isPlainTextOnTlsPort(Channel connection) {
     return connection.hasAttr(PLAIN_TEXT);
   }
 

@@ -33,12 +33,12 @@ public final class NodeEvents {
 
   private final Clock clock;
   private final Deque<NodeEvent> recent = new ArrayDeque<>();
-  private long number;
+  private long lastEventNumber;
   private @Nullable Consumer<NodeEvent> listener;
 
   public NodeEvents(Clock clock) {
     this.clock = clock;
-    this.number = clock.wallMillis() * NUMBERS_PER_MILLI;
+    this.lastEventNumber = clock.wallMillis() * NUMBERS_PER_MILLI;
   }
 
   public void publish(EventKind kind, String text) {
@@ -46,7 +46,7 @@ public final class NodeEvents {
   }
 
   public synchronized void add(NodeEvent.Builder event) {
-    NodeEvent numbered = event.setNumber(++number).setAtMillis(clock.wallMillis()).build();
+    NodeEvent numbered = event.setNumber(++lastEventNumber).setAtMillis(clock.wallMillis()).build();
     append(numbered, numbered);
   }
 
@@ -57,7 +57,7 @@ public final class NodeEvents {
   public synchronized void addDeletion(MassDeletion deletion) {
     NodeEvent event =
         NodeEvent.newBuilder()
-            .setNumber(++number)
+            .setNumber(++lastEventNumber)
             .setAtMillis(deletion.getAtMillis())
             .setKind(EventKind.EVENT_KIND_MASS_DELETION)
             .setCaller(deletion.getCaller())

@@ -95,15 +95,15 @@ public record NodeOptions(
      */
     public static final Limits DEFAULT =
         new Limits(
-            64L << 20,
-            16_384,
-            64L << 20,
-            256 << 10,
-            16L << 20,
-            50_000,
-            4L << 20,
-            256L << 20,
-            5_000,
-            64L << 20);
+            /* maxQueuedBytes= */ 64L << 20,
+            /* maxQueuedRequests= */ 16_384,
+            /* maxPeerBytes= */ 64L << 20,
+            /* maxEntryBytes= */ 256 << 10,
+            /* compactBytes= */ 16L << 20,
+            /* compactEntries= */ 50_000,
+            /* keepBytes= */ 4L << 20,
+            /* maxWalBytes= */ 256L << 20,
+            /* defaultTimeoutMillis= */ 5_000,
+            /* diskReserveBytes= */ 64L << 20);
   }
 }

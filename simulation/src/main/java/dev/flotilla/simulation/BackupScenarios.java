@@ -26,7 +26,17 @@ public final class BackupScenarios {
    * client ({@code WriteChain}).
    */
   private static final WorkloadPlan WORKLOAD =
-      new WorkloadPlan(2, 400, 16, 150, 20, 20, 30, 0, 20, 8);
+      new WorkloadPlan(
+          /* clients= */ 2,
+          /* operations= */ 400,
+          /* keys= */ 16,
+          /* thinkMillis= */ 150,
+          /* readPercent= */ 20,
+          /* conditionalWritePercent= */ 20,
+          /* ownSequenceNumbersPercent= */ 30,
+          /* leaseReadPercent= */ 0,
+          /* expiringPercent= */ 20,
+          /* sessionWindow= */ 8);
 
   private BackupScenarios() {}
 
@@ -34,7 +44,7 @@ public final class BackupScenarios {
     SplittableRandom random = new SplittableRandom(seed);
     int nodes = REPLICAS + random.nextInt(4);
     TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();
-    for (int group : List.of(Topology.META, Topology.KEYSPACE, 1, 2)) {
+    for (int group : List.of(Topology.METADATA_GROUP, Topology.KEYSPACE, 1, 2)) {
       TreeSet<Integer> members = new TreeSet<>();
       while (members.size() < REPLICAS) {
         members.add(1 + random.nextInt(nodes));
@@ -68,7 +78,7 @@ public final class BackupScenarios {
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
     return new Scenario(
         seed,
-        Scenario.Store.BOTH,
+        Scenario.Store.KV_AND_MVCC,
         ElasticScenarios.cluster(topology, new SplittableRandom(~seed)),
         LinkConditions.RELIABLE,
         WORKLOAD,

@@ -20,7 +20,7 @@ final class CacheScenarios {
       List.of(Profile.SWARM, Profile.SWARM, Profile.ELASTIC, Profile.TRANSACTIONS, Profile.REDIS);
 
   private static final int MAX_PAUSE_MILLIS = 400;
-  private static final int MAX_GAP_MILLIS = 3_000;
+  private static final int MAX_MILLIS_BETWEEN_PAUSES = 3_000;
 
   private CacheScenarios() {}
 
@@ -37,12 +37,12 @@ final class CacheScenarios {
     SplittableRandom random = new SplittableRandom(base.seed() * 37 + 11);
     List<Fault> faults = new ArrayList<>(base.faults());
     for (int at = Scenarios.FIRST_FAULT_MILLIS + random.nextInt(MAX_PAUSE_MILLIS);
-        at < base.chaosMillis();
-        at += MAX_PAUSE_MILLIS + random.nextInt(MAX_GAP_MILLIS)) {
+        at < base.faultsEndMillis();
+        at += MAX_PAUSE_MILLIS + random.nextInt(MAX_MILLIS_BETWEEN_PAUSES)) {
       int millis = 20 + random.nextInt(MAX_PAUSE_MILLIS);
       faults.add(new Fault(Fault.Kind.BALANCER_PAUSE, at, millis, 0, 1, random.nextInt(2)));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
-    return TxnScenarios.with(Scenario.Feature.CACHES, base.withFaults(faults), false);
+    return TxnScenarios.withClients(Scenario.Feature.CACHES, base.withFaults(faults), false);
   }
 }

@@ -24,7 +24,7 @@ record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedContr
     if (!workload.isIdle()) {
       unmet.add("operations are still under way");
     }
-    unmet.addAll(workload.unfinished());
+    unmet.addAll(workload.pendingWork());
     if (control != null) {
       unmet.addAll(control.unmetConditions());
     }

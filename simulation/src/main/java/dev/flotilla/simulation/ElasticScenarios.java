@@ -36,7 +36,13 @@ final class ElasticScenarios {
             .generateForControlPlane(profile.faults);
     ClusterPlan cluster = cluster(topology, random);
     return new Scenario(
-        seed, Scenario.Store.BOTH, cluster, links, workload(random.split()), faults, chaosMillis);
+        seed,
+        Scenario.Store.KV_AND_MVCC,
+        cluster,
+        links,
+        workload(random.split()),
+        faults,
+        chaosMillis);
   }
 
   static ClusterPlan cluster(Topology topology, SplittableRandom random) {
@@ -56,7 +62,7 @@ final class ElasticScenarios {
 
   private static Topology topology(SplittableRandom random) {
     int nodes = REPLICAS + random.nextInt(3);
-    List<Integer> groups = new ArrayList<>(List.of(Topology.META, 1, 2));
+    List<Integer> groups = new ArrayList<>(List.of(Topology.METADATA_GROUP, 1, 2));
     if (random.nextBoolean()) {
       groups.add(3);
     }

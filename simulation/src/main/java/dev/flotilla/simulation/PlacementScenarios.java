@@ -26,7 +26,17 @@ public final class PlacementScenarios {
    * test the planner's decisions.
    */
   private static final WorkloadPlan WORKLOAD =
-      new WorkloadPlan(3, 400, 24, 120, 20, 20, 30, 0, 0, 8);
+      new WorkloadPlan(
+          /* clients= */ 3,
+          /* operations= */ 400,
+          /* keys= */ 24,
+          /* thinkMillis= */ 120,
+          /* readPercent= */ 20,
+          /* conditionalWritePercent= */ 20,
+          /* ownSequenceNumbersPercent= */ 30,
+          /* leaseReadPercent= */ 0,
+          /* expiringPercent= */ 0,
+          /* sessionWindow= */ 8);
 
   private PlacementScenarios() {}
 
@@ -51,7 +61,7 @@ public final class PlacementScenarios {
             50_000L << random.nextInt(5), 50_000L << random.nextInt(6), 0, 0, 0, 0, 0, true);
     return new Scenario(
         seed,
-        Scenario.Store.BOTH,
+        Scenario.Store.KV_AND_MVCC,
         ElasticScenarios.cluster(topology, random),
         links,
         WORKLOAD,
@@ -68,7 +78,7 @@ public final class PlacementScenarios {
     int initialNodes = 4 + random.nextInt(3);
     int zones = random.nextInt(4) == 0 ? 2 * random.nextInt(2) : REPLICAS;
     boolean spreadOverZones = zones == REPLICAS && random.nextBoolean();
-    List<Integer> groups = new ArrayList<>(List.of(Topology.META));
+    List<Integer> groups = new ArrayList<>(List.of(Topology.METADATA_GROUP));
     IntStream.rangeClosed(1, 2 + random.nextInt(3)).forEach(groups::add);
     TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();
     for (int group : groups) {

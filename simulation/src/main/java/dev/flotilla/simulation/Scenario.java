@@ -15,7 +15,7 @@ import java.util.Set;
  *
  * @param seed the source of all randomness in the run
  * @param store the state machine type of the groups
- * @param chaosMillis the time at which all faults end; fault injection starts at one second
+ * @param faultsEndMillis the time at which all faults end; fault injection starts at one second
  * @param features the optional features and clients that are enabled
  */
 public record Scenario(
@@ -25,7 +25,7 @@ public record Scenario(
     LinkConditions links,
     WorkloadPlan workload,
     List<Fault> faults,
-    int chaosMillis,
+    int faultsEndMillis,
     Set<Feature> features) {
 
   /**
@@ -35,7 +35,7 @@ public record Scenario(
     KV,
     MVCC,
     /** Groups of both types, plus the metadata group and the control plane. */
-    BOTH
+    KV_AND_MVCC
   }
 
   /** The optional features and clients that a run can enable. */
@@ -62,17 +62,17 @@ public record Scenario(
      */
     UNCACHED_READS,
     /** Additional Redis clients subscribe to channels and use CLIENT TRACKING. */
-    LISTENERS,
+    REDIS_SUBSCRIBERS,
     /**
      * An additional Redis client sends DBSIZE and FLUSHDB, and replicas sometimes restart without
      * their stored key counters.
      */
-    KEY_COUNTS,
+    REDIS_KEY_COUNTS,
     /**
      * Redis commands on just a few records use the two-phase locking protocol for large
      * transactions, and additional clients check their atomicity.
      */
-    LARGE_JOBS,
+    LARGE_TRANSACTIONS,
     /**
      * Redis clients only check that large transactions make progress on contended keys. The run
      * must have no faults.
@@ -98,30 +98,38 @@ public record Scenario(
       LinkConditions links,
       WorkloadPlan workload,
       List<Fault> faults,
-      int chaosMillis) {
-    this(seed, store, cluster, links, workload, faults, chaosMillis, EnumSet.noneOf(Feature.class));
+      int faultsEndMillis) {
+    this(
+        seed,
+        store,
+        cluster,
+        links,
+        workload,
+        faults,
+        faultsEndMillis,
+        EnumSet.noneOf(Feature.class));
   }
 
   /** Returns a copy of this scenario with one more feature enabled. */
   public Scenario with(Feature feature) {
     Set<Feature> more = EnumSet.of(feature);
     more.addAll(features);
-    return new Scenario(seed, store, cluster, links, workload, faults, chaosMillis, more);
+    return new Scenario(seed, store, cluster, links, workload, faults, faultsEndMillis, more);
   }
 
   Scenario withFaults(List<Fault> others) {
-    return new Scenario(seed, store, cluster, links, workload, others, chaosMillis, features);
+    return new Scenario(seed, store, cluster, links, workload, others, faultsEndMillis, features);
   }
 
   Scenario withCluster(ClusterPlan other) {
-    return new Scenario(seed, store, other, links, workload, faults, chaosMillis, features);
+    return new Scenario(seed, store, other, links, workload, faults, faultsEndMillis, features);
   }
 
   Scenario withWorkload(WorkloadPlan other) {
-    return new Scenario(seed, store, cluster, links, other, faults, chaosMillis, features);
+    return new Scenario(seed, store, cluster, links, other, faults, faultsEndMillis, features);
   }
 
   Scenario withLinks(LinkConditions other) {
-    return new Scenario(seed, store, cluster, other, workload, faults, chaosMillis, features);
+    return new Scenario(seed, store, cluster, other, workload, faults, faultsEndMillis, features);
   }
 }

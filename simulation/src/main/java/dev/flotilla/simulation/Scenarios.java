@@ -58,15 +58,16 @@ public final class Scenarios {
     }
     if (profile == Profile.REDIS) {
       Scenario scenario =
-          TxnScenarios.generate(seed, Scenario.Feature.REDIS).with(Scenario.Feature.KEY_COUNTS);
+          TxnScenarios.generate(seed, Scenario.Feature.REDIS)
+              .with(Scenario.Feature.REDIS_KEY_COUNTS);
       // Keyspace notifications change the write path of all commands, so only half of the runs
       // enable them.
       return new SplittableRandom(~seed).nextBoolean()
-          ? scenario.with(Scenario.Feature.LISTENERS)
+          ? scenario.with(Scenario.Feature.REDIS_SUBSCRIBERS)
           : scenario;
     }
     if (profile == Profile.LARGE) {
-      return TxnScenarios.withLargeJobs(generate(seed, Profile.REDIS));
+      return TxnScenarios.withLargeTransactions(generate(seed, Profile.REDIS));
     }
     if (profile == Profile.QUOTAS) {
       return TxnScenarios.generate(
@@ -80,7 +81,7 @@ public final class Scenarios {
     if (profile == Profile.BATCHES) {
       return ElasticScenarios.generate(seed, profile).with(Scenario.Feature.BATCHES);
     }
-    if (profile.store == Store.BOTH) {
+    if (profile.store == Store.KV_AND_MVCC) {
       return ElasticScenarios.generate(seed, profile);
     }
     return generate(seed, profile, Scenarios::topology);
@@ -235,7 +236,7 @@ public final class Scenarios {
      * far apart.
      */
     ELASTIC(
-        Store.BOTH,
+        Store.KV_AND_MVCC,
         kinds(Fault.Kind.KILL, Fault.Kind.SATURATED_SLOT, Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP),
         true),
     /**
@@ -243,33 +244,33 @@ public final class Scenarios {
      * the checks rely on the timestamps that the control plane gives its decisions. Slots migrate
      * only to balance data sizes.
      */
-    PLACEMENT(Store.BOTH, placementFaults(), true),
+    PLACEMENT(Store.KV_AND_MVCC, placementFaults(), true),
     /**
      * Backups during slot migrations. Faults set some groups' replicated clocks ahead, and a
      * relocated replica would carry that time along, so replicas are not relocated.
      */
-    BACKUP(Store.BOTH, backupFaults(), true),
+    BACKUP(Store.KV_AND_MVCC, backupFaults(), true),
     /** Like {@link #ELASTIC}, with batched writes. */
-    BATCHES(Store.BOTH, ELASTIC.faults, true),
+    BATCHES(Store.KV_AND_MVCC, ELASTIC.faults, true),
     /** Like {@link #ELASTIC}, {@link #BATCHES} or {@link #BACKUP}, with transactions. */
-    TRANSACTIONS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    TRANSACTIONS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
     /** Like {@link #TRANSACTIONS}, but the transactions come from Redis commands. */
-    REDIS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    REDIS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
     /**
      * Like {@link #REDIS}, but many commands use the two-phase locking protocol for large
      * transactions.
      */
-    LARGE(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    LARGE(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
     /**
      * Like {@link #REDIS} or {@link #TRANSACTIONS}, with storage quotas that track usage, reject
      * writes and evict keys.
      */
-    QUOTAS(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    QUOTAS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
     /**
      * Like {@link #SWARM}, {@link #ELASTIC}, {@link #TRANSACTIONS} or {@link #REDIS}, with two
      * balancers that cache reads.
      */
-    CACHES(Store.BOTH, EnumSet.noneOf(Fault.Kind.class), true),
+    CACHES(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
     /**
      * Like {@link #SWARM}, but a node applies the entries of different groups in parallel. One seed
      * in eight is based on {@link #ELASTIC} instead, and one in eight has many groups.
@@ -280,7 +281,7 @@ public final class Scenarios {
      * Distant sites (data centers) that are partitioned, slowed and destroyed during transactions
      * and slot migrations.
      */
-    SITES(Store.BOTH, siteFaults(), false);
+    SITES(Store.KV_AND_MVCC, siteFaults(), false);
 
     private final Store store;
     final Set<Fault.Kind> faults;

@@ -43,15 +43,15 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
   private static final MvccSettings META_SETTINGS =
       new MvccSettings(
           HostReplicas.MAX_META_COMMAND_BYTES,
-          128,
-          1_000,
-          1 << 20,
-          1,
-          100,
-          64,
+          /* maxOperations= */ 128,
+          /* maxChanges= */ 1_000,
+          /* maxResultBytes= */ 1 << 20,
+          /* minLeaseSeconds= */ 1,
+          /* cleanupBatchSize= */ 100,
+          /* sessionWindow= */ 64,
           HOUR_MILLIS,
           7 * 24 * HOUR_MILLIS,
-          8);
+          /* keepRevisions= */ 8);
 
   private final Scenario scenario;
   private final DeterministicRandom random;
@@ -67,10 +67,10 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
     if (scenario.store() == Scenario.Store.MVCC || host.world().isMvccGroup(group)) {
       return new MvccStateMachine(
           engine(host, directory, MvccStateMachine.SCANNED_PREFIX),
-          group == Topology.META ? META_SETTINGS : mvccSettings(scenario.workload()));
+          group == Topology.METADATA_GROUP ? META_SETTINGS : mvccSettings(scenario.workload()));
     }
     KvEngine engine = engine(host, directory, KvStateMachine.SCANNED_PREFIX);
-    if (scenario.features().contains(Scenario.Feature.KEY_COUNTS)
+    if (scenario.features().contains(Scenario.Feature.REDIS_KEY_COUNTS)
         && DeterministicRandom.below(random.longAt(82, openCount++), 2) == 0) {
       dropCounters(engine);
     }
@@ -86,7 +86,7 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
     ReplicatedState legacyState =
         new ReplicatedState(engine) {
           @Override
-          protected byte[] groupRecord() {
+          protected byte[] groupMetadataRecord() {
             return new byte[0];
           }
         };
@@ -126,11 +126,11 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
    */
   private static MvccSettings mvccSettings(WorkloadPlan plan) {
     return new MvccSettings(
-        4 << 10,
-        128,
-        1_000,
-        64 << 10,
-        1,
+        /* maxCommandBytes= */ 4 << 10,
+        /* maxOperations= */ 128,
+        /* maxChanges= */ 1_000,
+        /* maxResultBytes= */ 64 << 10,
+        /* minLeaseSeconds= */ 1,
         1 + plan.keys() / 3,
         plan.sessionWindow(),
         HOUR_MILLIS,
@@ -144,7 +144,8 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
    */
   private long memtableBytes() {
     // Each flush writes the whole store, and large Redis commands write many B+tree pages.
-    long minBytes = scenario.features().contains(Scenario.Feature.LARGE_JOBS) ? 8 << 10 : 256;
+    long minBytes =
+        scenario.features().contains(Scenario.Feature.LARGE_TRANSACTIONS) ? 8 << 10 : 256;
     return minBytes << DeterministicRandom.below(random.longAt(78, 0), 6);
   }
 

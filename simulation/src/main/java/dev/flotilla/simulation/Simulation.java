@@ -90,13 +90,14 @@ public final class Simulation {
             scenario.cluster(),
             machines,
             observed -> new InvariantChecker(observed, this::checker, this::isRemoved));
-    this.metaChecker = new MetadataChecker(world.marks());
+    this.metaChecker = new MetadataChecker(world.coverage());
     boolean hasBackups = scenario.features().contains(Scenario.Feature.BACKUPS);
     this.workload =
         switch (scenario.store()) {
           case KV -> new KvWorkload(world, scenario.workload(), metaChecker);
           case MVCC -> new MvccWorkload(world, scenario.workload(), List.copyOf(world.groups()));
-          case BOTH -> new ElasticWorkload(world, scenario.workload(), metaChecker, !hasBackups);
+          case KV_AND_MVCC ->
+              new ElasticWorkload(world, scenario.workload(), metaChecker, !hasBackups);
         };
     if (scenario.features().contains(Scenario.Feature.CACHES)) {
       world.openCaches();
@@ -130,14 +131,14 @@ public final class Simulation {
           scenario.features().contains(Scenario.Feature.REDIS)
               ? elastic.addRedis(
                   scenario.workload(),
-                  scenario.features().contains(Scenario.Feature.LISTENERS),
-                  scenario.features().contains(Scenario.Feature.KEY_COUNTS))
+                  scenario.features().contains(Scenario.Feature.REDIS_SUBSCRIBERS),
+                  scenario.features().contains(Scenario.Feature.REDIS_KEY_COUNTS))
               : null;
       if (redis != null && scenario.features().contains(Scenario.Feature.UNCACHED_READS)) {
         redis.bypassCache();
       }
-      if (scenario.features().contains(Scenario.Feature.LARGE_JOBS)) {
-        elastic.addLargeJobs(scenario.features().contains(Scenario.Feature.HOT_KEYS));
+      if (scenario.features().contains(Scenario.Feature.LARGE_TRANSACTIONS)) {
+        elastic.addLargeTransactions(scenario.features().contains(Scenario.Feature.HOT_KEYS));
       }
       if (scenario.features().contains(Scenario.Feature.FIELD_EXPIRY)) {
         elastic.addFieldExpiry();
@@ -147,14 +148,15 @@ public final class Simulation {
       }
       if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
-        world.setFilter(txnFaults);
+        world.setRequestFilter(txnFaults);
         control.speedUpMoves();
       }
       this.backups =
           hasBackups
               ? new SimulatedBackups(world, control, metaChecker, transactions, redis)
               : null;
-      controlFaults = new ControlFaults(world, control, elastic::saturate, backups, txnFaults);
+      controlFaults =
+          new ControlFaults(world, control, elastic::saturateMigratingSlot, backups, txnFaults);
     } else {
       this.control = null;
       this.backups = null;
@@ -196,7 +198,7 @@ public final class Simulation {
         world.timeline().nowNanos(),
         operations,
         nemesis.injectedCount(),
-        world.marks(),
+        world.coverage(),
         world.trace().lastEvents());
   }
 
@@ -207,9 +209,9 @@ public final class Simulation {
     time.at(CLIENTS_START_NANOS, workload::start);
     nemesis.schedule(scenario.faults());
     pollForLeaderlessGroups(0);
-    long chaosNanos = scenario.chaosMillis() * NANOS_PER_MILLI;
+    long chaosNanos = scenario.faultsEndMillis() * NANOS_PER_MILLI;
     if (backups != null) {
-      time.at(CLIENTS_START_NANOS, backups.chain()::start);
+      time.at(CLIENTS_START_NANOS, backups.sequentialWriter()::start);
       backups.runUntil(chaosNanos, this::runUntil);
     }
     runUntil(chaosNanos);
@@ -226,7 +228,7 @@ public final class Simulation {
     runUntil(healed + LOAD_AFTER_FAULTS_NANOS);
     workload.stop();
     if (backups != null) {
-      backups.chain().stop();
+      backups.sequentialWriter().stop();
     }
     while (world.violation() == null && !convergence.unmetConditions().isEmpty()) {
       if (time.nowNanos() > healed + (control == null ? RECOVERY_NANOS : RESHARDING_NANOS)) {
@@ -279,7 +281,7 @@ public final class Simulation {
     long now = world.timeline().nowNanos();
     long since = convergence.allGroupsHaveLeaders() ? now : sinceNanos;
     world
-        .marks()
+        .coverage()
         .hitIf(now - since > LEADERLESS_NANOS, CoverageMark.GROUP_WITHOUT_LEADER_FOR_SECONDS);
     world.timeline().after(LEADERLESS_NANOS / 6, () -> pollForLeaderlessGroups(since));
   }

@@ -38,7 +38,17 @@ public final class SiteScenarios {
    * A workload with long think times, because runs are long and a transaction takes half a second.
    */
   private static final WorkloadPlan WORKLOAD =
-      new WorkloadPlan(1, 400, 16, 300, 30, 20, 30, 20, 10, 8);
+      new WorkloadPlan(
+          /* clients= */ 1,
+          /* operations= */ 400,
+          /* keys= */ 16,
+          /* thinkMillis= */ 300,
+          /* readPercent= */ 30,
+          /* conditionalWritePercent= */ 20,
+          /* ownSequenceNumbersPercent= */ 30,
+          /* leaseReadPercent= */ 20,
+          /* expiringPercent= */ 10,
+          /* sessionWindow= */ 8);
 
   private SiteScenarios() {}
 
@@ -70,28 +80,28 @@ public final class SiteScenarios {
    * clients.
    */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
-    ClusterPlan base = ElasticScenarios.cluster(topology, new SplittableRandom(~seed));
+    ClusterPlan singleSitePlan = ElasticScenarios.cluster(topology, new SplittableRandom(~seed));
     // The other profiles' timeout for a stalled snapshot transfer would be only two round trips
     // between sites.
     SnapshotExchange.Options snapshots =
         new SnapshotExchange.Options(
-            base.snapshots().chunkBytes(),
-            base.snapshots().windowChunks(),
+            singleSitePlan.snapshots().chunkBytes(),
+            singleSitePlan.snapshots().windowChunks(),
             0,
             SnapshotExchange.Options.DEFAULT.stallNanos());
     ClusterPlan cluster =
         new ClusterPlan(
             topology,
             RaftOptions.DEFAULT,
-            base.wal(),
-            base.limits(),
+            singleSitePlan.wal(),
+            singleSitePlan.limits(),
             snapshots,
-            base.driftPerMillion(),
-            base.maxWakeDelayNanos(),
-            base.restartMillis());
+            singleSitePlan.driftPerMillion(),
+            singleSitePlan.maxWakeDelayNanos(),
+            singleSitePlan.restartMillis());
     return new Scenario(
         seed,
-        Scenario.Store.BOTH,
+        Scenario.Store.KV_AND_MVCC,
         cluster,
         LinkConditions.RELIABLE,
         WORKLOAD,
@@ -124,7 +134,7 @@ public final class SiteScenarios {
     int initialNodes = minNodes + random.nextInt(7 - minNodes);
     boolean avoidsSiteMajority = random.nextInt(3) > 0;
     SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
-    for (int group : List.of(Topology.META, 1, 2)) {
+    for (int group : List.of(Topology.METADATA_GROUP, 1, 2)) {
       SortedSet<Integer> members = new TreeSet<>();
       while (members.size() < size) {
         int node = 1 + random.nextInt(initialNodes);

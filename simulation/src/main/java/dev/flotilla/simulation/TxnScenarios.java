@@ -42,7 +42,7 @@ public final class TxnScenarios {
                 random.split(),
                 base.cluster().topology(),
                 Scenarios.FIRST_FAULT_MILLIS,
-                base.chaosMillis())
+                base.faultsEndMillis())
             .generateForTransactions());
     faults.sort(Comparator.comparingInt(Fault::atMillis));
     // Arguments: clients, operations per client, keys and think time; the percentages of reads,
@@ -60,21 +60,22 @@ public final class TxnScenarios {
             random.nextInt(60),
             random.nextInt(40),
             1 << random.nextInt(4));
-    return with(clients, base.withFaults(faults).withWorkload(workload), random.nextBoolean());
+    return withClients(
+        clients, base.withFaults(faults).withWorkload(workload), random.nextBoolean());
   }
 
   /**
    * Returns the scenario with large transactions (Redis commands that run in several steps with
    * two-phase locking), whose coordinators die and stall. Some seeds also enable caches or quotas.
    */
-  static Scenario withLargeJobs(Scenario base) {
+  static Scenario withLargeTransactions(Scenario base) {
     SplittableRandom random = new SplittableRandom(base.seed() * 41 + 13);
     List<Fault> faults = new ArrayList<>(base.faults());
     for (TxnStep step : TxnStep.LARGE) {
       faults.add(
           new Fault(
               random.nextBoolean() ? Fault.Kind.COORDINATOR_DIES : Fault.Kind.COORDINATOR_STALLS,
-              random.nextInt(Scenarios.FIRST_FAULT_MILLIS, base.chaosMillis()),
+              random.nextInt(Scenarios.FIRST_FAULT_MILLIS, base.faultsEndMillis()),
               // The duration, followed by the node, the group and the step at which the fault
               // occurs.
               50 << random.nextInt(7),
@@ -83,7 +84,7 @@ public final class TxnScenarios {
               step.encode(random.nextBoolean())));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
-    Scenario large = base.withFaults(faults).with(Scenario.Feature.LARGE_JOBS);
+    Scenario large = base.withFaults(faults).with(Scenario.Feature.LARGE_TRANSACTIONS);
     return switch (random.nextInt(4)) {
       case 0 -> CacheScenarios.withCaches(large);
       case 1 -> large.with(Scenario.Feature.QUOTAS);
@@ -98,7 +99,8 @@ public final class TxnScenarios {
    * @param largeReserve whether the nodes reserve so much disk space that a disk never fills up
    *     completely after its free space drops below the reserve
    */
-  public static Scenario with(Scenario.Feature clients, Scenario base, boolean largeReserve) {
+  public static Scenario withClients(
+      Scenario.Feature clients, Scenario base, boolean largeReserve) {
     ClusterPlan plan = base.cluster();
     NodeOptions.Limits limits = plan.limits();
     return base.with(clients)
@@ -107,7 +109,9 @@ public final class TxnScenarios {
                 new Topology(plan.topology().nodes(), plan.topology().groups(), BALANCERS),
                 plan.raft(),
                 plan.wal(),
-                largeReserve ? withReserve(limits, 2 * TxnFaults.AMPLE_BYTES) : limits,
+                largeReserve
+                    ? withReserve(limits, 2 * TxnFaults.MAX_BYTES_WRITTEN_PER_RUN)
+                    : limits,
                 plan.snapshots(),
                 plan.driftPerMillion(),
                 plan.maxWakeDelayNanos(),

@@ -59,7 +59,7 @@ class CalibrationTest {
   }
 
   private static Action elements() {
-    return new Action.Elements();
+    return new Action.ReadList();
   }
 
   static Stream<Arguments> legal() {

@@ -62,7 +62,7 @@ final class HistoryBuilder {
   }
 
   static Answer done() {
-    return new Answer.Done();
+    return new Answer.Appended();
   }
 
   static Answer listed(String... elements) {

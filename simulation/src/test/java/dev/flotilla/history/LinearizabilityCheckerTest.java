@@ -58,7 +58,7 @@ class LinearizabilityCheckerTest {
         HistoryBuilder.listed("x1", "x2", "x3", "x4", "x5", "x6", "x7", "x8", "nobody's");
     operations.add(
         new RecordedOperation(
-            30, 30, key, new Action.Elements(), 10, 20, new Completion.Ok(impossible)));
+            30, 30, key, new Action.ReadList(), 10, 20, new Completion.Ok(impossible)));
     return operations;
   }
 
@@ -122,7 +122,7 @@ class LinearizabilityCheckerTest {
     HistoryBuilder mixed =
         HistoryBuilder.nothing()
             .ok(0, 1, put("a"), created(1))
-            .ok(2, 3, new Action.Elements(), HistoryBuilder.listed("a"));
+            .ok(2, 3, new Action.ReadList(), HistoryBuilder.listed("a"));
     assertThatThrownBy(() -> CHECKER.check(mixed.history()))
         .isInstanceOf(IllegalArgumentException.class)
         .hasMessageContaining("does not belong to this kind of object");

@@ -163,7 +163,7 @@ final class RandomHistories {
               random.nextBoolean()
                   ? new Answer.Written(failed.revision() + 1, failed.revision() != 0)
                   : new Answer.ConditionFailed(failed.revision() == 0 ? 1 : 0);
-          case Answer.Done _, Answer.Listed _, Answer.Incremented _, Answer.BelowMinimum _ ->
+          case Answer.Appended _, Answer.Listed _, Answer.Incremented _, Answer.BelowMinimum _ ->
               answer;
         };
     mutated.set(

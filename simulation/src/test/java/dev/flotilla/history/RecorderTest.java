@@ -113,7 +113,7 @@ class RecorderTest {
                   Recorder.Pending pending =
                       worker.begin("list", new Action.Append(worker.process() + "-" + n));
                   register.incrementAndGet();
-                  pending.ok(new Answer.Done());
+                  pending.ok(new Answer.Appended());
                 }
               }));
     }

@@ -92,7 +92,7 @@ class BackupSimulationTest {
     List<Fault> faults =
         new ArrayList<>(
             List.of(
-                new Fault(Kind.CLOCKS_AHEAD, 100, 0, 0, Topology.META, 1),
+                new Fault(Kind.CLOCKS_AHEAD, 100, 0, 0, Topology.METADATA_GROUP, 1),
                 fault(Kind.WEIGH_GROUP, 2_000, 0, 0, 2),
                 fault(Kind.MAJORITY_LOST, 4_000, 100, 0, 0),
                 fault(Kind.AGENT_KILLED, 4_500, 0, 0, 2)));

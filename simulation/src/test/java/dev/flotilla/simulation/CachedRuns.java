@@ -121,7 +121,7 @@ public final class CachedRuns {
     ClusterPlan plan =
         ElasticScenarios.cluster(cluster(2, 2, 0, "1", "1", "2"), new SplittableRandom(~seed));
     return CacheScenarios.withCaches(
-        new Scenario(seed, Scenario.Store.BOTH, plan, LINKS, workload, faults, millis)
+        new Scenario(seed, Scenario.Store.KV_AND_MVCC, plan, LINKS, workload, faults, millis)
             .with(clients));
   }
 

@@ -92,7 +92,7 @@ public final class ContendedRuns {
     for (int atMillis = START; atMillis < 2_000; atMillis += 100) {
       faults.add(fault(Kind.COORDINATOR_DIES, atMillis, 0, 0, TxnStep.RESOLVE.encode(false)));
     }
-    return TxnScenarios.with(
+    return TxnScenarios.withClients(
         Scenario.Feature.TRANSACTIONS,
         BackupScenarios.of(seed, withKeyspace(CLUSTER, "2"), faults, 2_500)
             .withWorkload(workload(24, 20)),
@@ -112,7 +112,7 @@ public final class ContendedRuns {
         run.links(),
         workload(plan.keys(), 3 * plan.thinkMillis()),
         run.faults(),
-        run.chaosMillis(),
+        run.faultsEndMillis(),
         services);
   }
 
@@ -120,7 +120,7 @@ public final class ContendedRuns {
   public static Scenario ofExpiringFields(Scenario run) {
     List<Fault> faults = new ArrayList<>(run.faults());
     faults.add(
-        new Fault(Kind.CLOCK_SKEW, 500, run.chaosMillis(), 0, 1 + (int) (run.seed() & 1), 120));
+        new Fault(Kind.CLOCK_SKEW, 500, run.faultsEndMillis(), 0, 1 + (int) (run.seed() & 1), 120));
     return ofRedis(run)
         .withWorkload(workload(4, 400))
         .withFaults(faults)
@@ -144,11 +144,11 @@ public final class ContendedRuns {
 
   private static Scenario scenario(
       long seed, int keys, int thinkMillis, List<Fault> faults, int chaosMillis) {
-    return TxnScenarios.with(
+    return TxnScenarios.withClients(
         Scenario.Feature.TRANSACTIONS,
         new Scenario(
             seed,
-            Scenario.Store.BOTH,
+            Scenario.Store.KV_AND_MVCC,
             ElasticScenarios.cluster(CLUSTER, new SplittableRandom(~seed)),
             LinkConditions.RELIABLE,
             workload(keys, thinkMillis),

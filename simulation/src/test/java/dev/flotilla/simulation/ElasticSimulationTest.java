@@ -164,7 +164,7 @@ class ElasticSimulationTest {
         Simulation.run(
             new Scenario(
                 seed,
-                Scenario.Store.BOTH,
+                Scenario.Store.KV_AND_MVCC,
                 cluster,
                 LinkConditions.RELIABLE,
                 workload,

@@ -101,6 +101,6 @@ public final class LargeRuns {
     return ContendedRuns.ofRedis(run)
         .withFaults(faults)
         .withWorkload(CLIENTS)
-        .with(Feature.LARGE_JOBS);
+        .with(Feature.LARGE_TRANSACTIONS);
   }
 }

@@ -76,7 +76,7 @@ class PlacementSimulationTest {
     CoverageMarks marks =
         run(
             cluster(3, 3, 0, "123", "123"),
-            new Fault(sickness, 2_000, 9_000, 0, Topology.META, amount));
+            new Fault(sickness, 2_000, 9_000, 0, Topology.METADATA_GROUP, amount));
     assertThat(marks.hits())
         .containsKeys(cause, CoverageMark.LEADER_EVACUATED)
         .doesNotContainKey(CoverageMark.NODE_DECLARED_DEAD);

@@ -46,7 +46,7 @@ class RedisSimulationTest {
                     ContendedRuns.absentParticipant(seed),
                     ContendedRuns.cuts(seed)))
             .map(ContendedRuns::ofRedis)
-            .map(run -> run.seed() == 2 ? run.with(Scenario.Feature.LISTENERS) : run)
+            .map(run -> run.seed() == 2 ? run.with(Scenario.Feature.REDIS_SUBSCRIBERS) : run)
             .toList()
             .parallelStream()
             .map(Simulation::run)
@@ -71,7 +71,7 @@ class RedisSimulationTest {
   @Test
   void theSameSeedGivesTheSameRun() {
     Scenario scenario =
-        ContendedRuns.ofRedis(ContendedRuns.busy(1)).with(Scenario.Feature.LISTENERS);
+        ContendedRuns.ofRedis(ContendedRuns.busy(1)).with(Scenario.Feature.REDIS_SUBSCRIBERS);
     assertThat(Simulation.run(scenario).traceHash())
         .isEqualTo(Simulation.run(scenario).traceHash());
   }

@@ -46,7 +46,7 @@ public final class ScriptedRuns {
   public static Scenario leadersMovedBack(long seed) {
     List<Fault> faults = new ArrayList<>();
     for (int at = START; at < 3_500; at += 600) {
-      for (int group : List.of(1, 2, Topology.META)) {
+      for (int group : List.of(1, 2, Topology.METADATA_GROUP)) {
         faults.add(new Fault(Kind.TRANSFER, at, 500, 0, group, 1));
       }
     }
@@ -139,7 +139,7 @@ public final class ScriptedRuns {
     return backedUp(
         seed,
         seed % 2 == 0
-            ? new Fault(Kind.CLOCKS_AHEAD, 5_700, 0, 0, Topology.META, 30 * 24)
+            ? new Fault(Kind.CLOCKS_AHEAD, 5_700, 0, 0, Topology.METADATA_GROUP, 30 * 24)
             : fault(Kind.AGENT_CLOCK_WRONG, 4_000, 4_000, 0, 30));
   }
 
@@ -170,7 +170,7 @@ public final class ScriptedRuns {
   public static Topology cluster(int nodes, int firstNodes, int zones, String... voters) {
     SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     for (int i = 0; i < voters.length; i++) {
-      groups.put(i == 0 ? Topology.META : i, nodes(voters[i]));
+      groups.put(i == 0 ? Topology.METADATA_GROUP : i, nodes(voters[i]));
     }
     return new Topology(nodes, groups, 1, zones, firstNodes);
   }

@@ -10,7 +10,7 @@ public final class CopyReport {
   private final String omissionLabel;
   private final Consumer<String> output;
   private long written;
-  private long kept;
+  private long keptExisting;
   private long expired;
   private long libraries;
   private long failed;
@@ -39,7 +39,7 @@ public final class CopyReport {
 
   /** Reports a key that already exists in the destination and is left unchanged. */
   public void reportExisting(SourceKey key) {
-    kept++;
+    keptExisting++;
     output.accept("exists already: " + key.describe());
   }
 
@@ -55,7 +55,7 @@ public final class CopyReport {
   }
 
   /** Prints a line that does not change the result. */
-  public void note(String line) {
+  public void printNotice(String line) {
     output.accept(line);
   }
 
@@ -63,8 +63,8 @@ public final class CopyReport {
     return written;
   }
 
-  public long kept() {
-    return kept;
+  public long keptExisting() {
+    return keptExisting;
   }
 
   public long expired() {
@@ -81,7 +81,7 @@ public final class CopyReport {
 
   public String summary() {
     return "%,d keys written".formatted(written)
-        + formatCount(kept, "kept as they were")
+        + formatCount(keptExisting, "kept as they were")
         + formatCount(expired, "expired")
         + formatCount(libraries, libraries == 1 ? "library loaded" : "libraries loaded")
         + formatCount(failed, omissionLabel);

@@ -28,7 +28,7 @@ final class Proxies {
 
   private Proxies() {}
 
-  static ProxyConfiguration configurationFor(URI server, S3Settings.Route route)
+  static ProxyConfiguration configurationFor(URI server, S3Settings.NetworkSettings route)
       throws IOException {
     boolean secure = server.getScheme().equals("https");
     String proxy = secure ? route.httpsProxy() : route.httpProxy();

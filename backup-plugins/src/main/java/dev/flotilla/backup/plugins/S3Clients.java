@@ -97,9 +97,9 @@ final class S3Clients implements AutoCloseable {
         Apache5HttpClient.builder()
             .connectionTimeout(CONNECT_TIMEOUT)
             .socketTimeout(readTimeout)
-            .proxyConfiguration(Proxies.configurationFor(server, settings.route()));
-    if (!settings.route().caBundle().isEmpty()) {
-      TrustManager[] trusted = loadTrustManagers(Path.of(settings.route().caBundle()));
+            .proxyConfiguration(Proxies.configurationFor(server, settings.networkOptions()));
+    if (!settings.networkOptions().caBundle().isEmpty()) {
+      TrustManager[] trusted = loadTrustManagers(Path.of(settings.networkOptions().caBundle()));
       http.tlsTrustManagersProvider(() -> trusted);
     }
     return builder
@@ -135,7 +135,7 @@ final class S3Clients implements AutoCloseable {
   }
 
   private AwsCredentialsProvider credentials() throws IOException {
-    return switch (settings.login()) {
+    return switch (settings.credentials()) {
       case S3Settings.AccessKey key ->
           StaticCredentialsProvider.create(
               key.token() == null

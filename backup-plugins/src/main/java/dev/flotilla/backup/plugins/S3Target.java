@@ -1,7 +1,7 @@
 package dev.flotilla.backup.plugins;
 
 import dev.flotilla.backup.plugin.S3Settings;
-import dev.flotilla.backup.storage.ForeignFiles;
+import dev.flotilla.backup.storage.IgnoredFiles;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.backup.storage.TargetException;
 import dev.flotilla.backup.storage.TargetException.Kind;
@@ -249,7 +249,7 @@ final class S3Target implements Target {
   @Override
   public List<ObjectInfo> list(String prefix) throws IOException {
     List<ObjectInfo> objects = listObjects(request -> request.prefix(key(prefix)));
-    if (objects.stream().noneMatch(ObjectInfo::isArchived)) {
+    if (objects.stream().noneMatch(ObjectInfo::isInColdStorage)) {
       return objects;
     }
     try {
@@ -271,7 +271,7 @@ final class S3Target implements Target {
     for (ListObjectsV2Response page : fetchPages(query)) {
       for (S3Object object : page.contents()) {
         String name = name(object.key());
-        if (!object.key().endsWith("/") && !ForeignFiles.includes(name)) {
+        if (!object.key().endsWith("/") && !IgnoredFiles.matches(name)) {
           boolean temporarilyRestored =
               object.restoreStatus() != null
                   && Boolean.FALSE.equals(object.restoreStatus().isRestoreInProgress());
@@ -314,7 +314,7 @@ final class S3Target implements Target {
     return fetchPages(request -> request.prefix(settings.prefix()).delimiter("/")).stream()
         .flatMap(page -> page.commonPrefixes().stream())
         .map(prefix -> name(prefix.prefix()))
-        .filter(name -> !name.isEmpty() && !ForeignFiles.includes(name))
+        .filter(name -> !name.isEmpty() && !IgnoredFiles.matches(name))
         .map(name -> name.replace("/", ""))
         .sorted()
         .toList();

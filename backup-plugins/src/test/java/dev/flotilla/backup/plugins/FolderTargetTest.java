@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.storage.DirectoryTarget;
 import dev.flotilla.backup.storage.Target;
 import java.io.IOException;
@@ -54,7 +54,7 @@ final class FolderTargetTest extends TargetContract {
   void aDeleteThatEmptiesAFolderFailsNoOtherCall() throws IOException {
     Target target = target();
     try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
-      new ParallelWork(threads, 4)
+      new OrderedExecutor(threads, 4)
           .forEach(
               IntStream.range(0, 400)
                   .mapToObj(number -> "g/log/c" + number % 2 + "/" + number)

@@ -4,8 +4,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.plugin.S3Settings;
-import dev.flotilla.backup.plugin.S3Settings.Login;
-import dev.flotilla.backup.plugin.S3Settings.Route;
+import dev.flotilla.backup.plugin.S3Settings.Credentials;
+import dev.flotilla.backup.plugin.S3Settings.NetworkSettings;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.backup.storage.TargetException;
 import dev.flotilla.testing.MockProxy;
@@ -26,16 +26,16 @@ import org.junit.jupiter.params.provider.CsvSource;
 final class S3RouteTest {
   private static final Path COMPANY = Path.of("src/test/resources/company");
   private static final String AUTHORITY = COMPANY.resolve("authority.pem").toString();
-  private static final Login KEY = new S3Settings.AccessKey("id", "secret", null);
-  private static final Route DIRECT = new Route("", "", "", "");
+  private static final Credentials KEY = new S3Settings.AccessKey("id", "secret", null);
+  private static final NetworkSettings DIRECT = new NetworkSettings("", "", "", "");
 
   @TempDir Path temp;
 
-  private static S3Settings settings(MockS3 s3, Login login, Route route) {
+  private static S3Settings settings(MockS3 s3, Credentials login, NetworkSettings route) {
     return new S3Settings(MockS3.BUCKET, "", "r", s3.endpoint(), true, login, route);
   }
 
-  private static void use(MockS3 s3, Route route) throws IOException {
+  private static void use(MockS3 s3, NetworkSettings route) throws IOException {
     try (Target target = S3Target.open(settings(s3, KEY, route))) {
       target.put("g/a", new byte[] {1});
       assertThat(target.get("g/a")).hasValue(new byte[] {1});
@@ -47,13 +47,16 @@ final class S3RouteTest {
     try (MockS3 s3 = MockS3.withTls(COMPANY.resolve("server.p12"));
         MockProxy proxy = new MockProxy(s3.endpoint(), "user:a+b@c")) {
       assertThatThrownBy(() -> use(s3, DIRECT)).hasMessageContaining("AWS_CA_BUNDLE");
-      assertThatThrownBy(() -> use(s3, new Route("pom.xml", "", "", "")))
+      assertThatThrownBy(() -> use(s3, new NetworkSettings("pom.xml", "", "", "")))
           .hasMessageContaining("not a readable file of certificates");
-      use(s3, new Route(AUTHORITY, proxy.address(), "", ""));
+      use(s3, new NetworkSettings(AUTHORITY, proxy.address(), "", ""));
       assertThat(proxy.passed).isEmpty();
-      use(s3, new Route(AUTHORITY, "", "http://user:a+b%40c@" + proxy.address() + "/", ""));
+      use(
+          s3,
+          new NetworkSettings(AUTHORITY, "", "http://user:a+b%40c@" + proxy.address() + "/", ""));
       assertThat(proxy.passed).isNotEmpty().allMatch(line -> line.startsWith("CONNECT "));
-      assertThatThrownBy(() -> use(s3, new Route(AUTHORITY, "", "u:p@" + proxy.address(), "")))
+      assertThatThrownBy(
+              () -> use(s3, new NetworkSettings(AUTHORITY, "", "u:p@" + proxy.address(), "")))
           .hasMessageContaining("the proxy asks for");
     }
   }
@@ -62,12 +65,12 @@ final class S3RouteTest {
   void plainHttpHasAProxyOfItsOwn() throws IOException {
     try (MockS3 s3 = new MockS3();
         MockProxy proxy = new MockProxy(s3.endpoint(), "u:p")) {
-      use(s3, new Route("", "u:p@" + proxy.address(), "", "localhost, 127.0.0.0/8"));
+      use(s3, new NetworkSettings("", "u:p@" + proxy.address(), "", "localhost, 127.0.0.0/8"));
       assertThat(proxy.passed).isEmpty();
-      use(s3, new Route("", "u:p@" + proxy.address(), "", "localhost"));
+      use(s3, new NetworkSettings("", "u:p@" + proxy.address(), "", "localhost"));
       assertThat(proxy.passed).hasSize(2);
-      assertThatThrownBy(
-              () -> use(s3, new Route("", "socks5://u:hidden@" + proxy.address(), "", "")))
+      assertThatThrownBy(() ->
+              use(s3, new NetworkSettings("", "socks5://u:hidden@" + proxy.address(), "", "")))
           .hasMessage("HTTP_PROXY must look like http://USER:PASSWORD@HOST:PORT");
     }
   }
@@ -95,7 +98,8 @@ final class S3RouteTest {
   void aRoleIsRenewedWithTheCurrentToken() throws IOException {
     Path token = temp.resolve("token");
     try (MockS3 s3 = new MockS3()) {
-      Login role = new S3Settings.WebIdentity("arn:role", "s", token.toString(), s3.endpoint());
+      Credentials role =
+          new S3Settings.WebIdentity("arn:role", "s", token.toString(), s3.endpoint());
       try (Target target = S3Target.open(settings(s3, role, DIRECT))) {
         assertThatThrownBy(target::directories).hasMessageContaining(token + " cannot be read");
         Files.writeString(token, "first\n");

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.plugin.S3Settings;
 import dev.flotilla.backup.storage.Target;
 import dev.flotilla.testing.SeaweedServer;
@@ -65,7 +65,7 @@ final class S3TargetIT extends TargetContract {
     List<String> names = IntStream.range(0, 1001).mapToObj("g/%04d"::formatted).toList();
     try (Target target = target();
         ExecutorService threads = Executors.newFixedThreadPool(4)) {
-      new ParallelWork(threads, 4)
+      new OrderedExecutor(threads, 4)
           .forEach(
               names,
               name -> {

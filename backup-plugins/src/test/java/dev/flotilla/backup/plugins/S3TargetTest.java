@@ -51,7 +51,7 @@ final class S3TargetTest {
   }
 
   private static S3Settings settings(URI endpoint) {
-    S3Settings.Login login = new S3Settings.AccessKey("id", "secret", null);
+    S3Settings.Credentials login = new S3Settings.AccessKey("id", "secret", null);
     return new S3Settings(MockS3.BUCKET, "db/", "r", endpoint, true, login);
   }
 
@@ -324,7 +324,7 @@ final class S3TargetTest {
     }
     s3.thawed.add("db/g/GLACIER");
     assertThat(store.list("g/"))
-        .map(object -> object.archiveClass() + " " + object.isArchived())
+        .map(object -> object.archiveClass() + " " + object.isInColdStorage())
         .containsExactly(
             "DEEP_ARCHIVE true", "GLACIER false", " false", "INTELLIGENT_TIERING true");
     assertFails(

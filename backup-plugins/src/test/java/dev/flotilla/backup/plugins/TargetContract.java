@@ -2,7 +2,7 @@ package dev.flotilla.backup.plugins;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.storage.Target;
 import java.io.IOException;
 import java.util.Arrays;
@@ -58,7 +58,7 @@ abstract class TargetContract {
     new Random(1).nextBytes(content);
     try (Target target = target();
         ExecutorService threads = Executors.newFixedThreadPool(3)) {
-      new ParallelWork(threads, 3)
+      new OrderedExecutor(threads, 3)
           .forEach(
               List.of("g/objects/a", "g/objects/b", "g/objects/c"),
               name -> {

@@ -42,19 +42,19 @@ public final class Archive {
   private static final int MAX_DIRECTORIES_SHOWN = 5;
 
   private final ObjectStore store;
-  private final ParallelWork work;
+  private final OrderedExecutor executor;
 
-  public Archive(ObjectStore store, ParallelWork work) {
+  public Archive(ObjectStore store, OrderedExecutor executor) {
     this.store = store;
-    this.work = work;
+    this.executor = executor;
   }
 
   public ObjectStore store() {
     return store;
   }
 
-  public ParallelWork work() {
-    return work;
+  public OrderedExecutor executor() {
+    return executor;
   }
 
   /**
@@ -183,25 +183,25 @@ public final class Archive {
   public void fetchCheckpoint(
       RestorePoint point, GroupBackup group, Disk disk, String directory, ProgressMeter progress)
       throws IOException {
-    record Part(String path, long offset, ObjectReference object) {}
+    record FileChunk(String path, long offset, ObjectReference object) {}
     disk.deleteRecursively(directory);
     disk.createDirectories(directory);
-    List<Part> parts = new ArrayList<>();
+    List<FileChunk> chunks = new ArrayList<>();
     for (ArchivedFile file : group.getFilesList()) {
       String path = directory + "/" + file.getName();
       disk.open(path, Disk.OpenMode.CREATE_NEW).close();
       long offset = 0;
       for (ObjectReference object : file.getPartsList()) {
-        parts.add(new Part(path, offset, object));
+        chunks.add(new FileChunk(path, offset, object));
         offset += object.getSize();
       }
     }
-    work.forEach(
-        parts,
-        part -> store.get(point.generation(), part.object()),
-        (part, content) -> {
-          try (DiskFile file = disk.open(part.path(), Disk.OpenMode.READ_WRITE)) {
-            file.write(part.offset(), ByteBuffer.wrap(content));
+    executor.forEach(
+        chunks,
+        chunk -> store.get(point.generation(), chunk.object()),
+        (chunk, content) -> {
+          try (DiskFile file = disk.open(chunk.path(), Disk.OpenMode.READ_WRITE)) {
+            file.write(chunk.offset(), ByteBuffer.wrap(content));
           }
           progress.advance(content.length);
         });
@@ -209,7 +209,7 @@ public final class Archive {
 
   /** Reads and verifies every object that a restore point needs, discarding the content. */
   public RestorePoint verify(RestorePoint point) throws IOException {
-    work.forEach(
+    executor.forEach(
         point.groups().stream()
             .flatMap(group -> group.getFilesList().stream())
             .flatMap(file -> file.getPartsList().stream())
@@ -237,7 +237,7 @@ public final class Archive {
           group.getGroup(), new LogCursor(group, point.position(group.getGroup()).orElseThrow()));
       objects.addAll(group.getLogList());
     }
-    work.forEach(
+    executor.forEach(
         objects,
         object -> store.get(point.generation(), object),
         (object, content) -> {
@@ -245,7 +245,7 @@ public final class Archive {
           deliver(name, ObjectStore.parse(name, content, GroupEntries.parser()), cursors, receiver);
           progress.advance(content.length);
         });
-    work.forEach(
+    executor.forEach(
         point.segments(),
         segment -> SegmentReader.read(store, segment.name()),
         (segment, content) -> {

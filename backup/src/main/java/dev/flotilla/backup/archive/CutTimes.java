@@ -24,7 +24,7 @@ import java.util.function.ToLongFunction;
 public final class CutTimes {
   private final ObjectStore store;
   private final Generation generation;
-  private final ToLongFunction<ArchivedCut> time;
+  private final ToLongFunction<ArchivedCut> timeOfCut;
 
   /** The segments that contain cuts, sorted by label. */
   private final List<SegmentName> segments;
@@ -35,8 +35,8 @@ public final class CutTimes {
     this(store, generation, CutTime::of);
   }
 
-  CutTimes(ObjectStore store, Generation generation, ToLongFunction<ArchivedCut> time) {
-    this.time = time;
+  CutTimes(ObjectStore store, Generation generation, ToLongFunction<ArchivedCut> timeOfCut) {
+    this.timeOfCut = timeOfCut;
     this.store = store;
     this.generation = generation;
     segments =
@@ -55,7 +55,7 @@ public final class CutTimes {
 
   /** Returns the time of the cut with the given label, or an estimate if its segment is damaged. */
   public long timeOf(long label) throws ArchiveException {
-    return time.applyAsLong(cut(label));
+    return timeOfCut.applyAsLong(cut(label));
   }
 
   private ArchivedCut cut(long label) throws ArchiveException {
@@ -68,7 +68,7 @@ public final class CutTimes {
         } catch (ArchiveException e) {
           // An unreadable segment is ignored here. Any code that needs its entries reports the
           // failure.
-          if (!e.concernsOneObject() && e.reason() != ArchiveException.Reason.VERSION) {
+          if (!e.isUnreadableObject() && e.reason() != ArchiveException.Reason.VERSION) {
             throw e;
           }
         }
@@ -83,7 +83,7 @@ public final class CutTimes {
     return generation.backups().reversed().stream()
         .map(BackupManifest::getCut)
         .filter(cut -> cut.getMillis() <= label)
-        .mapToLong(cut -> cut.getMillis() - time.applyAsLong(cut))
+        .mapToLong(cut -> cut.getMillis() - timeOfCut.applyAsLong(cut))
         .findFirst()
         .orElse(0);
   }
@@ -194,14 +194,14 @@ public final class CutTimes {
       int middle = (low + high) >>> 1;
       List<ArchivedCut> cuts = cuts(within.get(middle));
       seen.addAll(cuts);
-      if (cuts.stream().anyMatch(cut -> time.applyAsLong(cut) <= millis)) {
+      if (cuts.stream().anyMatch(cut -> timeOfCut.applyAsLong(cut) <= millis)) {
         low = middle + 1;
       } else {
         high = middle;
       }
     }
     return seen.stream()
-        .filter(cut -> labels.contains(cut.getMillis()) && time.applyAsLong(cut) <= millis)
+        .filter(cut -> labels.contains(cut.getMillis()) && timeOfCut.applyAsLong(cut) <= millis)
         .mapToLong(ArchivedCut::getMillis)
         .reduce(labels.fromMillis(), Math::max);
   }

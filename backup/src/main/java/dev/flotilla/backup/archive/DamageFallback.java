@@ -207,15 +207,15 @@ public final class DamageFallback {
     if (point.segments().isEmpty()) {
       return Optional.empty();
     }
-    long last = point.segments().getLast().name().last();
+    long lastSequence = point.segments().getLast().name().last();
     Generation intact = generation.intact();
     for (BackupManifest backup : intact.backups().reversed()) {
       List<StoredSegment> log =
-          intact.logAfter(backup).stream().filter(it -> it.name().first() <= last).toList();
+          intact.logAfter(backup).stream().filter(it -> it.name().first() <= lastSequence).toList();
       if (backup.getChain().equals(point.backup().getChain())
           && backup.getId().compareTo(point.backup().getId()) <= 0
           && !log.isEmpty()
-          && log.getLast().name().last() >= last) {
+          && log.getLast().name().last() >= lastSequence) {
         return Optional.of(
                 new RestorePoint(
                     generation.name(),

@@ -67,7 +67,7 @@ public record Generation(
     SortedMap<String, LogChainListing> intactChains = new TreeMap<>(chains);
     intactChains.replaceAll((_, chain) ->
         LogChainListing.of(
-            Stream.concat(chain.segments().stream(), chain.replaced().stream())
+            Stream.concat(chain.segments().stream(), chain.supersededByMerge().stream())
                 .filter(segment -> !damage.containsKey(segment.name().objectName()))
                 .toList()));
     List<BackupManifest> intactBackups =
@@ -138,14 +138,14 @@ public record Generation(
 
   /** Returns the log segments that follow a backup, up to the first missing segment. */
   public List<StoredSegment> logAfter(BackupManifest backup) {
-    return chain(backup.getChain()).from(backup.getNextSequence());
+    return chain(backup.getChain()).contiguousFrom(backup.getNextSequence());
   }
 
   /**
    * Returns an exception for the missing segment that truncates the log after a backup, if there is
    * one.
    */
-  public Optional<ArchiveException> missingAfter(BackupManifest backup) {
+  public Optional<ArchiveException> missingLogSegmentAfter(BackupManifest backup) {
     if (backup.getChain().isEmpty()) {
       return Optional.empty();
     }
@@ -163,7 +163,8 @@ public record Generation(
   /** Returns the {@link #problems}, the segments missing after each backup, and the damage. */
   public List<ArchiveException> allProblems() {
     Map<String, ArchiveException> all = new LinkedHashMap<>();
-    Stream.concat(problems.stream(), backups.stream().flatMap(it -> missingAfter(it).stream()))
+    Stream.concat(
+            problems.stream(), backups.stream().flatMap(it -> missingLogSegmentAfter(it).stream()))
         .forEach(problem -> all.putIfAbsent(String.valueOf(problem.getMessage()), problem));
     damage.values().forEach(it -> all.putIfAbsent(String.valueOf(it.getMessage()), it));
     return List.copyOf(all.values());

@@ -105,7 +105,7 @@ final class GenerationReader {
 
   private static void recordOrThrow(ArchiveException e, List<ArchiveException> problems)
       throws ArchiveException {
-    if (!e.concernsOneObject()) {
+    if (!e.isUnreadableObject()) {
       throw e;
     }
     problems.add(e);

@@ -51,7 +51,7 @@ public final class IntegrityChecker {
     long emptyObjectSize = archive.store().storedSize(0);
     boolean logIsSuspect =
         generation.objects().stream()
-            .anyMatch(object -> object.isArchived() || object.size() < emptyObjectSize);
+            .anyMatch(object -> object.isInColdStorage() || object.size() < emptyObjectSize);
     for (BackupManifest backup : generation.backups()) {
       if (generation.damageOf(backup).isEmpty()) {
         checkObjects(backup);
@@ -82,13 +82,13 @@ public final class IntegrityChecker {
   private boolean isSuspect(StoredSegment segment) {
     return !intact.contains(segment.name().objectName())
         && (segment.size() < archive.store().storedSize(0)
-            || generation.findObject(segment.name().objectName()).orElseThrow().isArchived());
+            || generation.findObject(segment.name().objectName()).orElseThrow().isInColdStorage());
   }
 
   private boolean isSuspect(ObjectReference object) {
     Optional<Target.ObjectInfo> listed = generation.findObject(nameOf(object));
     return listed.isEmpty()
-        || listed.get().isArchived()
+        || listed.get().isInColdStorage()
         || listed.get().size() != archive.store().storedSize(object.getSize());
   }
 
@@ -104,7 +104,7 @@ public final class IntegrityChecker {
     progress.begin("reading " + backup.getId() + " back", unreadBytes(backup));
     try {
       archive
-          .work()
+          .executor()
           .forEach(
               objects,
               this::problemOf,
@@ -116,7 +116,7 @@ public final class IntegrityChecker {
               });
       return true;
     } catch (ArchiveException e) {
-      if (e.concernsOneObject()) {
+      if (e.isUnreadableObject()) {
         return false;
       }
       throw e;
@@ -156,7 +156,7 @@ public final class IntegrityChecker {
       var _ = read.run();
       return Optional.empty();
     } catch (ArchiveException e) {
-      if (e.concernsOneObject()) {
+      if (e.isUnreadableObject()) {
         return Optional.of(e);
       }
       throw e;

@@ -11,9 +11,9 @@ import java.util.List;
  * the merged segment takes precedence.
  *
  * @param segments the effective segments, in order and without overlap
- * @param replaced the segments that a merged segment covers completely
+ * @param supersededByMerge the segments that a merged segment covers completely
  */
-public record LogChainListing(List<StoredSegment> segments, List<StoredSegment> replaced) {
+public record LogChainListing(List<StoredSegment> segments, List<StoredSegment> supersededByMerge) {
   public static final LogChainListing EMPTY = new LogChainListing(List.of(), List.of());
 
   public static LogChainListing of(List<StoredSegment> listed) {
@@ -22,17 +22,17 @@ public record LogChainListing(List<StoredSegment> segments, List<StoredSegment> 
         Comparator.<StoredSegment>comparingLong(segment -> segment.name().first())
             .thenComparingLong(segment -> -segment.name().last()));
     List<StoredSegment> segments = new ArrayList<>();
-    List<StoredSegment> replaced = new ArrayList<>();
+    List<StoredSegment> supersededByMerge = new ArrayList<>();
     long covered = 0;
     for (StoredSegment segment : sorted) {
-      (segment.name().last() > covered ? segments : replaced).add(segment);
+      (segment.name().last() > covered ? segments : supersededByMerge).add(segment);
       covered = Math.max(covered, segment.name().last());
     }
-    return new LogChainListing(List.copyOf(segments), List.copyOf(replaced));
+    return new LogChainListing(List.copyOf(segments), List.copyOf(supersededByMerge));
   }
 
   /** Returns the contiguous segments that start with the segment containing {@code sequence}. */
-  public List<StoredSegment> from(long sequence) {
+  public List<StoredSegment> contiguousFrom(long sequence) {
     List<StoredSegment> contiguous = new ArrayList<>();
     long next = sequence;
     for (StoredSegment segment : segments) {
@@ -49,7 +49,7 @@ public record LogChainListing(List<StoredSegment> segments, List<StoredSegment> 
 
   /** Returns the first sequence number at or after {@code sequence} that no segment covers. */
   public long firstAbsent(long sequence) {
-    List<StoredSegment> contiguous = from(sequence);
+    List<StoredSegment> contiguous = contiguousFrom(sequence);
     return contiguous.isEmpty() ? sequence : contiguous.getLast().name().last() + 1;
   }
 

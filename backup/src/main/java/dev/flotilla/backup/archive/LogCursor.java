@@ -31,7 +31,7 @@ final class LogCursor {
    * Returns the next entries in {@code log}, or empty if all were already consumed or are past the
    * end position.
    */
-  Optional<ArchivedEntries> advance(String object, GroupEntries log) throws ArchiveException {
+  Optional<ArchivedEntries> advance(String objectName, GroupEntries log) throws ArchiveException {
     List<CommittedEntry> entries = new ArrayList<>();
     for (Entry entry : log.getEntriesList()) {
       if (entry.getIndex() <= index || index >= end.getIndex()) {
@@ -39,11 +39,11 @@ final class LogCursor {
       }
       if (entry.getIndex() != index + 1 || entry.getTerm() < term) {
         throw ArchiveException.damaged(
-            object,
+            objectName,
             "entry %d of term %d does not follow entry %d of term %d in group %d"
                 .formatted(entry.getIndex(), entry.getTerm(), index, term, end.getGroup()));
       }
-      entries.add(decode(object, entry));
+      entries.add(decode(objectName, entry));
       index = entry.getIndex();
       term = entry.getTerm();
     }
@@ -58,7 +58,7 @@ final class LogCursor {
             hashed ? OptionalLong.of(log.getStateHash()) : OptionalLong.empty()));
   }
 
-  private static CommittedEntry decode(String object, Entry entry) throws ArchiveException {
+  private static CommittedEntry decode(String objectName, Entry entry) throws ArchiveException {
     boolean fromClients = false;
     List<byte[]> commands = List.of();
     switch (entry.getKind()) {
@@ -67,7 +67,8 @@ final class LogCursor {
         try {
           commands = CommandFrame.decode(frame);
         } catch (IllegalArgumentException e) {
-          throw ArchiveException.damaged(object, "entry " + entry.getIndex() + " has no commands");
+          throw ArchiveException.damaged(
+              objectName, "entry " + entry.getIndex() + " has no commands");
         }
         fromClients = CommandFrame.isFromClients(frame);
       }
@@ -75,16 +76,16 @@ final class LogCursor {
       default ->
           throw new ArchiveException(
               ArchiveException.Reason.VERSION,
-              object + " has a kind of entry that this release does not know");
+              objectName + " has a kind of entry that this release does not know");
     }
     return new CommittedEntry(
         entry.getIndex(), entry.getTerm(), entry.getStampMillis(), fromClients, commands);
   }
 
-  void checkAtEnd(String lastObject) throws ArchiveException {
+  void checkAtEnd(String lastObjectName) throws ArchiveException {
     if (index != end.getIndex() || term != end.getTerm()) {
       throw ArchiveException.damaged(
-          lastObject,
+          lastObjectName,
           "the log of group %d ends with entry %d of term %d, not with entry %d of term %d"
               .formatted(end.getGroup(), index, term, end.getIndex(), end.getTerm()));
     }

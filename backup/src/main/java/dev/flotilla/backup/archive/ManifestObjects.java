@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 public final class ManifestObjects {
   private ManifestObjects() {}
 
-  public static List<ObjectReference> fileParts(BackupManifest backup) {
+  public static List<ObjectReference> fileChunks(BackupManifest backup) {
     return backup.getGroupsList().stream()
         .flatMap(group -> group.getFilesList().stream())
         .flatMap(file -> file.getPartsList().stream())
@@ -21,7 +21,7 @@ public final class ManifestObjects {
 
   public static List<ObjectReference> objects(BackupManifest backup) {
     return Stream.concat(
-            fileParts(backup).stream(),
+            fileChunks(backup).stream(),
             backup.getGroupsList().stream().flatMap(group -> group.getLogList().stream()))
         .toList();
   }

@@ -53,7 +53,7 @@ final class RecoveryLine {
   private final ByteString prefix;
   private final Map<Integer, List<Position>> logs = new TreeMap<>();
   private final Map<Attempt, List<Step>> attempts = new LinkedHashMap<>();
-  private long millis;
+  private long lineMillis;
   private int items;
 
   /**
@@ -64,7 +64,7 @@ final class RecoveryLine {
   RecoveryLine(long wantedMillis, ByteString prefix) {
     this.wantedMillis = wantedMillis;
     this.prefix = prefix;
-    millis = wantedMillis;
+    lineMillis = wantedMillis;
   }
 
   /**
@@ -95,7 +95,7 @@ final class RecoveryLine {
         if (!command.getDelete().hasCondition()
             && command.getDelete().getKey().startsWith(prefix)
             && position.timestampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
-          millis = Math.min(millis, position.timestampMillis);
+          lineMillis = Math.min(lineMillis, position.timestampMillis);
         }
       }
       case PREPARE -> addStep(command.getPrepare().getAttempt(), position, Phase.PREPARE);
@@ -127,7 +127,7 @@ final class RecoveryLine {
    * older than the result's timestamp.
    */
   ArchivedCut advance(ArchivedCut cut) {
-    long endMillis = millis;
+    long endMillis = lineMillis;
     for (List<Position> log : logs.values()) {
       log.stream()
           .filter(position -> position.timestampMillis >= endMillis)
@@ -142,7 +142,7 @@ final class RecoveryLine {
       }
     }
     ArchivedCut.Builder line =
-        ArchivedCut.newBuilder().setMillis(Math.max(cut.getMillis(), millis));
+        ArchivedCut.newBuilder().setMillis(Math.max(cut.getMillis(), lineMillis));
     for (CutPosition start : cut.getPositionsList()) {
       List<Position> log = logs.getOrDefault(start.getGroup(), List.of());
       line.addPositions(
@@ -182,7 +182,7 @@ final class RecoveryLine {
   }
 
   private void truncate(Position from) {
-    millis = Math.min(millis, from.timestampMillis);
+    lineMillis = Math.min(lineMillis, from.timestampMillis);
     while (includes(from)) {
       logOf(from).removeLast();
     }

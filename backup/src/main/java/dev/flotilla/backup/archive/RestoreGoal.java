@@ -51,7 +51,7 @@ public sealed interface RestoreGoal {
           "expected latest, end, the id of a backup, or "
               + Times.EXPECTED_FORMAT
               + ", "
-              + e.found(),
+              + e.inputDescription(),
           e);
     }
   }

@@ -303,7 +303,7 @@ final class RestorePointSelector {
         problems.addAll(generation.problems());
       }
     }
-    current.missingAfter(baseBackup).ifPresent(problems::add);
+    current.missingLogSegmentAfter(baseBackup).ifPresent(problems::add);
     if (!problems.isEmpty()) {
       throw new ArchiveException(
           problems.getFirst().reason(),

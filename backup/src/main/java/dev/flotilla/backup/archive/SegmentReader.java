@@ -31,7 +31,7 @@ final class SegmentReader {
           GenerationReader.chains(
                   store.list(ObjectNames.log(name.generation()) + name.chain() + "/"))
               .getOrDefault(name.chain(), LogChainListing.EMPTY)
-              .from(name.first());
+              .contiguousFrom(name.first());
       if (current.isEmpty() || current.getFirst().name().last() < name.last()) {
         throw e;
       }

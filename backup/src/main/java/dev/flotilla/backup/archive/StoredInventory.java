@@ -89,7 +89,7 @@ public record StoredInventory(
     try {
       return Optional.of(store.get(object, Inventory.parser()));
     } catch (ArchiveException e) {
-      if (!e.concernsOneObject()) {
+      if (!e.isUnreadableObject()) {
         throw e;
       }
       problems.add(e);

@@ -67,11 +67,11 @@ public final class ArchiveException extends IOException {
 
   /** Returns whether the given object caused this failure. */
   public boolean isCausedBy(String object) {
-    return concernsOneObject() && String.valueOf(getMessage()).contains(object + " ");
+    return isUnreadableObject() && String.valueOf(getMessage()).contains(object + " ");
   }
 
   /** Returns whether the failure is limited to one object, so that others may still be readable. */
-  public boolean concernsOneObject() {
+  public boolean isUnreadableObject() {
     return reason == Reason.MISSING || reason == Reason.DAMAGED || reason == Reason.ARCHIVED;
   }
 }

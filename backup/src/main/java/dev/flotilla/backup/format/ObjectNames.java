@@ -70,7 +70,7 @@ public final class ObjectNames {
   }
 
   /** Returns the prefix of the empty objects that mark backups in progress. */
-  public static String started(String generation) {
+  public static String startMarkers(String generation) {
     return generation + "/started/";
   }
 

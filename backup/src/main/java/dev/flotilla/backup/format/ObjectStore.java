@@ -116,7 +116,7 @@ public final class ObjectStore {
     try {
       return Arrays.equals(get(name), content);
     } catch (ArchiveException e) {
-      if (e.concernsOneObject()) {
+      if (e.isUnreadableObject()) {
         return false;
       }
       throw e;

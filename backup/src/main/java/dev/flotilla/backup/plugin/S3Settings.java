@@ -18,8 +18,8 @@ public record S3Settings(
     String region,
     @Nullable URI endpoint,
     boolean pathStyle,
-    Login login,
-    Route route,
+    Credentials credentials,
+    NetworkSettings networkOptions,
     @Nullable ServerSideEncryption sse) {
 
   /** Creates settings without a CA bundle, proxies or server-side encryption. */
@@ -29,8 +29,16 @@ public record S3Settings(
       String region,
       @Nullable URI endpoint,
       boolean pathStyle,
-      Login login) {
-    this(bucket, prefix, region, endpoint, pathStyle, login, new Route("", "", "", ""), null);
+      Credentials credentials) {
+    this(
+        bucket,
+        prefix,
+        region,
+        endpoint,
+        pathStyle,
+        credentials,
+        new NetworkSettings("", "", "", ""),
+        null);
   }
 
   public S3Settings(
@@ -39,9 +47,9 @@ public record S3Settings(
       String region,
       @Nullable URI endpoint,
       boolean pathStyle,
-      Login login,
-      Route route) {
-    this(bucket, prefix, region, endpoint, pathStyle, login, route, null);
+      Credentials credentials,
+      NetworkSettings networkOptions) {
+    this(bucket, prefix, region, endpoint, pathStyle, credentials, networkOptions, null);
   }
 
   /**
@@ -58,7 +66,8 @@ public record S3Settings(
    * @param caBundle the path of a file with the CA certificates to trust
    * @param noProxy the hosts that are reached directly
    */
-  public record Route(String caBundle, String httpProxy, String httpsProxy, String noProxy) {
+  public record NetworkSettings(
+      String caBundle, String httpProxy, String httpsProxy, String noProxy) {
     /** Omits the proxy URLs, which may contain passwords. */
     @Override
     public String toString() {
@@ -67,18 +76,20 @@ public record S3Settings(
   }
 
   public S3Settings withPrefix(String other) {
-    return new S3Settings(bucket, other, region, endpoint, pathStyle, login, route, sse);
+    return new S3Settings(
+        bucket, other, region, endpoint, pathStyle, credentials, networkOptions, sse);
   }
 
   public S3Settings withSse(@Nullable ServerSideEncryption other) {
-    return new S3Settings(bucket, prefix, region, endpoint, pathStyle, login, route, other);
+    return new S3Settings(
+        bucket, prefix, region, endpoint, pathStyle, credentials, networkOptions, other);
   }
 
   /** The source of the credentials. */
-  public sealed interface Login {}
+  public sealed interface Credentials {}
 
   /** Static credentials, with a session token if they are temporary. */
-  public record AccessKey(String id, String secret, @Nullable String token) implements Login {
+  public record AccessKey(String id, String secret, @Nullable String token) implements Credentials {
     @Override
     public String toString() {
       return "AccessKey[" + id + "]";
@@ -92,12 +103,12 @@ public record S3Settings(
    * @param endpoint the URL of an STS-compatible service, or null for AWS
    */
   public record WebIdentity(String role, String session, String tokenFile, @Nullable URI endpoint)
-      implements Login {}
+      implements Credentials {}
 
   /**
    * The credentials of an instance profile or container role, which the platform issues and renews.
    */
-  public enum Role implements Login {
+  public enum Role implements Credentials {
     INSTANCE,
     CONTAINER
   }

@@ -88,7 +88,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
       boolean isExplicitGeneration)
       throws IOException {
     Optional<ByteString> generation =
-        Optional.ofNullable(state.copy().entries().get(StateKeys.GENERATION))
+        Optional.ofNullable(state.rawEntries().entries().get(StateKeys.GENERATION))
             .map(MetaCopy.Entry::value);
     if (!archived.apply(StateKeys.GENERATION).equals(generation)) {
       throw new RecoveryRefused(

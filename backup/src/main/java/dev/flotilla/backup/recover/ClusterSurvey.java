@@ -72,7 +72,7 @@ record ClusterSurvey(
       }
     }
     ClusterState known = state.orElseThrow(() -> noSurvivors(statuses.isEmpty()));
-    if (known.level() < Levels.V0_2) {
+    if (known.featureLevel() < Levels.V0_2) {
       throw new RecoveryRefused(
           "The cluster is still at the level of release 0.1, which cannot be recovered.",
           "Keep the remaining disks as they are.");
@@ -176,7 +176,7 @@ record ClusterSurvey(
   }
 
   String groupName(int group) {
-    GroupSpec spec = state.specs().get(group);
+    GroupSpec spec = state.groupSpecs().get(group);
     return spec == null ? "group " + group : spec.getName();
   }
 

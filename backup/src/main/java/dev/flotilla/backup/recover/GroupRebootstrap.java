@@ -103,7 +103,7 @@ record GroupRebootstrap(
       }
     } catch (IOException | RecoveryRefused e) {
       // Discard the seed, which is as large as the group, because the command may never be retried.
-      DiskFiles.closeAfter(e, () -> distributor.discard(files.seed()));
+      DiskFiles.cleanUpAfterFailure(e, () -> distributor.discard(files.seed()));
       throw e;
     }
     List<String> kept = new ArrayList<>();

@@ -163,11 +163,13 @@ public record GroupRecovery(
     if (named.isEmpty()) {
       quorum.voters().stream()
           .filter(survey.reports()::hasResponded)
-          .limit(quorum.size())
+          .limit(quorum.finalVoterCount())
           .forEach(initialVoters::add);
-      NodeSelector choice = new NodeSelector(survey.state(), survey.reports());
-      for (int missing = quorum.size() - initialVoters.size(); missing > 0; missing--) {
-        choice.selectNext(initialVoters, bytes).ifPresent(node -> initialVoters.add(node.getId()));
+      NodeSelector nodeSelector = new NodeSelector(survey.state(), survey.reports());
+      for (int missing = quorum.finalVoterCount() - initialVoters.size(); missing > 0; missing--) {
+        nodeSelector
+            .selectNext(initialVoters, bytes)
+            .ifPresent(node -> initialVoters.add(node.getId()));
       }
     }
     if (initialVoters.isEmpty()) {
@@ -222,7 +224,7 @@ public record GroupRecovery(
         state = KeyspaceInitialState.of(group, replayed, request.acceptEmpty());
       }
       describeSource();
-      description.addAll(state.notes());
+      description.addAll(state.warnings());
       describeNodes();
     }
 
@@ -269,7 +271,7 @@ public record GroupRecovery(
             "The cluster removes %s. You promise not to start a removed node with its data."
                 .formatted(survey.names(removed)));
       }
-      if (survey.state().level() < Levels.V0_3) {
+      if (survey.state().featureLevel() < Levels.V0_3) {
         // The feature level (the cluster-wide format version) cannot be raised first, because
         // finalizing an upgrade needs every member.
         description.add("The upgrade is not finalized. Afterwards no node may go back to 0.2.");
@@ -286,7 +288,7 @@ public record GroupRecovery(
     public List<String> execute() throws IOException {
       GroupRebootstrap steps =
           new GroupRebootstrap(ports, survey, group, initialVoters, workspace, progress);
-      AppliedPosition origin = steps.origin(state, logs, stateMillis, request.minFloor());
+      AppliedPosition origin = steps.origin(state, logs, stateMillis, request.minStartIndex());
       String source = logs.isEmpty() ? "nothing" : logs.getFirst().description();
       List<String> kept = steps.run(state, origin, source, survivingLogs.replicas(group.getId()));
 
@@ -296,10 +298,10 @@ public record GroupRecovery(
         lines.add(
             "The old data stays in " + ClusterSurvey.joinNames(kept) + " until you delete it.");
       }
-      if (initialVoters.size() < quorum.size()) {
+      if (initialVoters.size() < quorum.finalVoterCount()) {
         lines.add(
             "It has %d of its %d voters. Start more nodes, and add each: flotilla members add %s NODE"
-                .formatted(initialVoters.size(), quorum.size(), group.getName()));
+                .formatted(initialVoters.size(), quorum.finalVoterCount(), group.getName()));
       }
       lines.addAll(describeOtherGroups(survey, group));
       return lines;

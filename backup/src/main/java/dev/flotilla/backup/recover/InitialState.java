@@ -12,7 +12,7 @@ import java.util.List;
 interface InitialState {
 
   /** Returns the warnings that the operator must see before confirming, as complete sentences. */
-  List<String> notes();
+  List<String> warnings();
 
   /** Returns the highest value of any counter in the state, such as a revision or an epoch. */
   long highestCounter();

@@ -26,7 +26,7 @@ record KeyspaceInitialState(@Nullable Replay replayed) implements InitialState {
   }
 
   @Override
-  public List<String> notes() {
+  public List<String> warnings() {
     return List.of(
         replayed == null
             ? "All its keys and leases are lost, and it starts empty."

@@ -47,7 +47,7 @@ final class KvInitialState implements InitialState {
   private final @Nullable KvCopy[] sources = new @Nullable KvCopy[Slots.COUNT];
 
   private final List<KvCopy> copies = new ArrayList<>();
-  private final List<String> notes = new ArrayList<>();
+  private final List<String> warnings = new ArrayList<>();
 
   /** The slots for which no copy has been found yet. */
   private final BitSet missing = new BitSet();
@@ -80,16 +80,16 @@ final class KvInitialState implements InitialState {
       KvCopy copy = new KvCopy(replayed.engine());
       initial.addSource(copy, copy.completeSlots());
     }
-    for (Move move : survey.state().moves().values()) {
+    for (Move move : survey.state().slotMoves().values()) {
       if (move.getTarget() == group.getId() && move.getPhase() == MovePhase.MOVE_PHASE_COMMITTED) {
         initial.addMoveSource(move, survivingLogs);
       }
     }
     initial.checkMissingSlots(acceptEmpty);
     // Two-phase commits exist only from this feature level (cluster-wide format version) on.
-    if (survey.state().level() >= Levels.V0_4
+    if (survey.state().featureLevel() >= Levels.V0_4
         && !QuorumStatus.of(survey, group.getId()).hasEveryWrite()) {
-      initial.notes.add(PARTIAL_TRANSACTIONS_WARNING);
+      initial.warnings.add(PARTIAL_TRANSACTIONS_WARNING);
     }
     return initial;
   }
@@ -108,7 +108,7 @@ final class KvInitialState implements InitialState {
    * dropped the slots, but the replica copies kept by that recovery still have them.
    */
   private void addMoveSource(Move move, SurvivingLogs survivingLogs) throws IOException {
-    GroupSpec source = state.specs().get(move.getSource());
+    GroupSpec source = state.groupSpecs().get(move.getSource());
     BitSet wanted = new BitSet();
     move.getSlotsList().stream().filter(missing::get).forEach(wanted::set);
     if (source == null || wanted.isEmpty()) {
@@ -119,7 +119,7 @@ final class KvInitialState implements InitialState {
       BitSet offered = copy.completeSlots();
       offered.and(wanted);
       if (!offered.isEmpty()) {
-        notes.add(
+        warnings.add(
             "%s that were moving to %s come from %s, %s."
                 .formatted(
                     formatSlotCount(addSource(copy, offered)),
@@ -144,7 +144,7 @@ final class KvInitialState implements InitialState {
           message,
           "Name a backup with --archive, or let them start empty with --accept-empty-slots.");
     }
-    notes.add(message + " Their keys are lost, and they start empty.");
+    warnings.add(message + " Their keys are lost, and they start empty.");
   }
 
   static String formatSlotCount(int slots) {
@@ -166,8 +166,8 @@ final class KvInitialState implements InitialState {
   }
 
   @Override
-  public List<String> notes() {
-    return notes;
+  public List<String> warnings() {
+    return warnings;
   }
 
   @Override

@@ -27,7 +27,10 @@ final class LostMoveRepair implements RecoveryPlan {
     boolean needsRepair() {
       return corrected.unrecordedMoves() > 0
           || !corrected.reassigned().isEmpty()
-          || !corrected.table().getGroupEpochsList().equals(state.table().getGroupEpochsList());
+          || !corrected
+              .table()
+              .getGroupEpochsList()
+              .equals(state.slotTableRecord().getGroupEpochsList());
     }
   }
 
@@ -73,10 +76,11 @@ final class LostMoveRepair implements RecoveryPlan {
       ownerships.add(ReportedSlots.of(id, true, ports.readSlots(survey.address(leader.get()), id)));
     }
     ClusterState after = ports.readMeta();
-    if (!after.moves().equals(state.moves()) || !after.table().equals(state.table())) {
+    if (!after.slotMoves().equals(state.slotMoves())
+        || !after.slotTableRecord().equals(state.slotTableRecord())) {
       return Optional.empty();
     }
-    long epoch = state.table().getEpoch();
+    long epoch = state.slotTableRecord().getEpoch();
     for (ReportedSlots group : ownerships) {
       epoch = Math.max(epoch, group.report().getEpoch());
     }

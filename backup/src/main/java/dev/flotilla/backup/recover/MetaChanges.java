@@ -26,11 +26,11 @@ final class MetaChanges {
         change.put(node.toBuilder().setState(NodeState.NODE_STATE_REMOVED).build());
       }
     }
-    GroupSpec spec = Objects.requireNonNull(state.specs().get(group));
+    GroupSpec spec = Objects.requireNonNull(state.groupSpecs().get(group));
     // Clear the initial voters (founders) and any pending relocation of a replica.
     change.put(spec.toBuilder().clearFounders().clearReplicaMove().build());
     state
-        .moves()
+        .slotMoves()
         .forEach((source, move) -> {
           if (move.getPhase() == MovePhase.MOVE_PHASE_COPYING
               && (source == group || move.getTarget() == group)) {
@@ -46,10 +46,10 @@ final class MetaChanges {
    */
   static StateChange correct(ClusterState state, TableCorrection.Result corrected) {
     StateChange change =
-        new StateChange(state).requireNoWrites(StateKeys.MOVES).put(corrected.table());
-    state.moves().keySet().stream()
+        new StateChange(state).requireNoWrites(StateKeys.SLOT_MOVES).put(corrected.table());
+    state.slotMoves().keySet().stream()
         .filter(source -> !corrected.moves().containsKey(source))
-        .forEach(source -> change.delete(StateKeys.MOVES + source));
+        .forEach(source -> change.delete(StateKeys.SLOT_MOVES + source));
     corrected.moves().values().forEach(change::put);
     return change;
   }

@@ -93,7 +93,7 @@ final class MetaInitialState implements InitialState {
 
   /** Returns the groups that can own slots. */
   static List<GroupSpec> shardedGroups(ClusterState state) {
-    return state.specs().values().stream()
+    return state.groupSpecs().values().stream()
         .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV)
         .filter(spec ->
             spec.getState() == GroupState.GROUP_STATE_ACTIVE
@@ -156,23 +156,24 @@ final class MetaInitialState implements InitialState {
    */
   private static boolean isSuccessor(ClusterState logged, ClusterState seen) {
     return logged.revision() > seen.revision()
-        && seen.copy().entries().entrySet().stream()
+        && seen.rawEntries().entries().entrySet().stream()
             .filter(entry ->
-                entry.getKey().startsWith(StateKeys.SPECS)
+                entry.getKey().startsWith(StateKeys.GROUP_SPECS)
                     || entry.getKey().startsWith(StateKeys.NODES))
             .allMatch(entry ->
                 logged.revisionOf(entry.getKey()) > seen.revision()
-                    || entry.getValue().equals(logged.copy().entries().get(entry.getKey())));
+                    || entry.getValue().equals(logged.rawEntries().entries().get(entry.getKey())));
   }
 
   @Override
-  public List<String> notes() {
+  public List<String> warnings() {
     List<String> notes = new ArrayList<>();
     notes.add(
         replayed == null
             ? "Its users, roles and tokens are lost, so everybody may do everything."
             : "Users, roles and tokens are as they were then, so check those revoked later.");
-    TableCorrection.Result corrected = correctTable(survey.state().table().getEpoch() + 1);
+    TableCorrection.Result corrected =
+        correctTable(survey.state().slotTableRecord().getEpoch() + 1);
     if (!corrected.reassigned().isEmpty()) {
       notes.add(
           "The table had missed that %s moved, and is corrected from the groups."
@@ -191,10 +192,11 @@ final class MetaInitialState implements InitialState {
 
   @Override
   public long highestCounter() {
-    long highest = Math.max(layout.revision(), layout.table().getEpoch());
+    long highest = Math.max(layout.revision(), layout.slotTableRecord().getEpoch());
     for (ReportedSlots group : ownerships) {
       highest = Math.max(highest, group.report().getEpoch());
-      highest = Math.max(highest, Math.max(group.outgoing().getId(), group.incoming().getId()));
+      highest =
+          Math.max(highest, Math.max(group.outgoingMove().getId(), group.incomingMove().getId()));
     }
     return replayed == null
         ? highest
@@ -219,7 +221,7 @@ final class MetaInitialState implements InitialState {
     change.put(before.toBuilder().setMembers(members).build());
 
     SortedMap<String, ByteString> keys = new TreeMap<>();
-    change.result().copy().entries().forEach((key, entry) -> keys.put(key, entry.value()));
+    change.result().rawEntries().entries().forEach((key, entry) -> keys.put(key, entry.value()));
     KvEngine engine = empty;
     if (replayed != null) {
       // The new backup record keeps only the ids of the earlier backup timelines, as its ancestors.

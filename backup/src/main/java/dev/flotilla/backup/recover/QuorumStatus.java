@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * membership.
  *
  * @param voters the voters, including both configurations during joint consensus
- * @param size the number of voters once any membership change completes
+ * @param finalVoterCount the number of voters once any membership change completes
  * @param leader the node that currently leads the group, if any
  * @param hasQuorum whether enough voters respond and still have the replicas that the group has
  *     registered
@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 record QuorumStatus(
     String name,
     List<Integer> voters,
-    int size,
+    int finalVoterCount,
     Optional<Integer> leader,
     boolean hasQuorum,
     boolean hasEveryWrite,

@@ -10,8 +10,8 @@ import java.util.List;
  * @param initialVoters the voters of the recovered group, or empty to choose them automatically
  * @param acceptEmpty whether slots or an etcd keyspace with no surviving copy may start empty
  * @param acceptOpenAccess whether the metadata group may start without its users and roles
- * @param minFloor the minimum value at which log indexes and revisions resume, or 0 to derive it
- *     from the clock
+ * @param minStartIndex the minimum value at which log indexes and revisions resume, or 0 to derive
+ *     it from the clock
  */
 public record RecoveryRequest(
     String group,
@@ -19,4 +19,4 @@ public record RecoveryRequest(
     List<String> initialVoters,
     boolean acceptEmpty,
     boolean acceptOpenAccess,
-    long minFloor) {}
+    long minStartIndex) {}

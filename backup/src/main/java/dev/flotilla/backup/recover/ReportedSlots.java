@@ -39,11 +39,11 @@ record ReportedSlots(
     return side.getSlotsCount() > 0;
   }
 
-  MoveSide outgoing() {
+  MoveSide outgoingMove() {
     return report.getOutgoing();
   }
 
-  MoveSide incoming() {
+  MoveSide incomingMove() {
     return report.getIncoming();
   }
 }

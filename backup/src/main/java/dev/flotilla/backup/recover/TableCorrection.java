@@ -74,7 +74,10 @@ final class TableCorrection {
     this.epoch = epoch;
     this.serving = groups.stream().filter(ReportedSlots::hasLeader).toList();
     this.lost = groups.stream().filter(group -> !group.hasLeader()).toList();
-    known.moves().keySet().forEach(source -> recorded.put(source, abortIfUndecided(known, source)));
+    known
+        .slotMoves()
+        .keySet()
+        .forEach(source -> recorded.put(source, abortIfUndecided(known, source)));
     IntStream.range(0, Slots.COUNT).forEach(slot -> owners[slot] = known.slots().groupOf(slot));
   }
 
@@ -93,10 +96,10 @@ final class TableCorrection {
    * Returns the record of a group's outgoing move, changed to aborted if the move is still copying.
    */
   static Move abortIfUndecided(ClusterState state, int source) {
-    Move move = state.moves().getOrDefault(source, Move.getDefaultInstance());
+    Move move = state.slotMoves().getOrDefault(source, Move.getDefaultInstance());
     return move.getPhase() == MOVE_PHASE_COPYING
         ? move.toBuilder()
-            .setId(state.revisionOf(StateKeys.MOVES + source))
+            .setId(state.revisionOf(StateKeys.SLOT_MOVES + source))
             .setPhase(MOVE_PHASE_ABORTED)
             .build()
         : move;
@@ -110,21 +113,22 @@ final class TableCorrection {
     }
     // Process the newest move first, because it determines a slot's owner.
     serving.stream()
-        .filter(group -> ReportedSlots.isOpen(group.outgoing()))
+        .filter(group -> ReportedSlots.isOpen(group.outgoingMove()))
         .sorted(
-            Comparator.comparingLong((ReportedSlots group) -> group.outgoing().getId()).reversed())
+            Comparator.comparingLong((ReportedSlots group) -> group.outgoingMove().getId())
+                .reversed())
         .forEach(this::decideOutgoing);
     List<ReportedSlots> targets =
         serving.stream()
-            .filter(group -> ReportedSlots.isOpen(group.incoming()))
-            .filter(group -> !openMoves.containsKey(group.incoming().getId()))
+            .filter(group -> ReportedSlots.isOpen(group.incomingMove()))
+            .filter(group -> !openMoves.containsKey(group.incomingMove().getId()))
             .toList();
     targets.forEach(this::commitIfReleased);
     IntStream.range(0, Slots.COUNT)
         .filter(slot -> !assigned.get(slot))
         .forEach(slot -> owners[slot] = lostOwnerOf(slot));
     for (ReportedSlots target : targets) {
-      MoveSide side = target.incoming();
+      MoveSide side = target.incomingMove();
       int source = sourceOf(side).orElse(owners[side.getSlots(0)]);
       openMoves.putIfAbsent(
           side.getId(), moveRecord(side, source, target.group(), MOVE_PHASE_ABORTED));
@@ -155,7 +159,7 @@ final class TableCorrection {
    * copying does not count as aborted, because a later decision may have been lost.
    */
   private boolean wasDecided(long id, MovePhase phase) {
-    return known.moves().values().stream()
+    return known.slotMoves().values().stream()
         .anyMatch(move -> move.getId() == id && move.getPhase() == phase);
   }
 
@@ -166,7 +170,8 @@ final class TableCorrection {
   private Optional<Integer> sourceOf(MoveSide side) {
     return recordOf(side.getId())
         .map(Move::getSource)
-        .or(() -> groupWith(it -> it.outgoing().getId() == side.getId()).map(ReportedSlots::group));
+        .or(() ->
+            groupWith(it -> it.outgoingMove().getId() == side.getId()).map(ReportedSlots::group));
   }
 
   private boolean isLost(int group) {
@@ -174,14 +179,14 @@ final class TableCorrection {
   }
 
   private void decideOutgoing(ReportedSlots source) {
-    MoveSide side = source.outgoing();
+    MoveSide side = source.outgoingMove();
     long id = side.getId();
     Optional<Integer> otherOwner =
         side.getSlotsList().stream().filter(assigned::get).findFirst().map(slot -> owners[slot]);
     int target =
         recordOf(id)
             .map(Move::getTarget)
-            .or(() -> groupWith(it -> it.incoming().getId() == id).map(ReportedSlots::group))
+            .or(() -> groupWith(it -> it.incomingMove().getId() == id).map(ReportedSlots::group))
             .or(() -> otherOwner)
             .or(() -> likelyLostOwnerOf(side.getSlots(0), source.group()))
             .orElse(source.group());
@@ -205,7 +210,8 @@ final class TableCorrection {
   }
 
   private static boolean isReady(ReportedSlots target, long id) {
-    return target.incoming().getId() == id && target.incoming().getPhase() == Phase.PHASE_READY;
+    return target.incomingMove().getId() == id
+        && target.incomingMove().getPhase() == Phase.PHASE_READY;
   }
 
   /**
@@ -213,11 +219,11 @@ final class TableCorrection {
    * commit is recorded. Handles the moves whose source is lost or has not frozen the slots.
    */
   private void commitIfReleased(ReportedSlots target) {
-    MoveSide side = target.incoming();
+    MoveSide side = target.incomingMove();
     long id = side.getId();
     boolean released =
         lost.stream()
-            .map(ReportedSlots::outgoing)
+            .map(ReportedSlots::outgoingMove)
             .filter(it -> it.getId() == id && ReportedSlots.isOpen(it))
             .anyMatch(it -> it.getPhase() != Phase.PHASE_FROZEN);
     if (isReady(target, id) && (released || wasDecided(id, MOVE_PHASE_COMMITTED))) {
@@ -255,29 +261,30 @@ final class TableCorrection {
   }
 
   private int lostOwnerOf(int slot) {
-    int listed = owners[slot];
+    int tableOwner = owners[slot];
     Optional<ReportedSlots> reportedOwner =
         lost.stream()
             .filter(it -> isAhead(it) && it.owned().get(slot))
             .filter(it ->
-                !it.frozen().get(slot) || !wasDecided(it.outgoing().getId(), MOVE_PHASE_COMMITTED))
+                !it.frozen().get(slot)
+                    || !wasDecided(it.outgoingMove().getId(), MOVE_PHASE_COMMITTED))
             .max(
                 Comparator.comparing((ReportedSlots it) -> !it.frozen().get(slot))
                     .thenComparingLong(it -> it.report().getEpoch()));
     if (reportedOwner.isPresent()) {
       return reportedOwner.get().group();
     }
-    Optional<ReportedSlots> owner = groupWith(it -> it.group() == listed);
+    Optional<ReportedSlots> owner = groupWith(it -> it.group() == tableOwner);
     boolean hasReleased =
         owner
             .filter(it -> it.hasLeader() ? it.report().getEpoch() > 0 : isAhead(it))
             .filter(it -> it.hasLeader() || !it.arriving().get(slot))
             .isPresent();
     if (!hasReleased) {
-      return listed;
+      return tableOwner;
     }
-    return likelyLostOwnerOf(slot, listed)
-        .or(() -> Optional.of(listed).filter(this::isLost))
+    return likelyLostOwnerOf(slot, tableOwner)
+        .or(() -> Optional.of(tableOwner).filter(this::isLost))
         .orElseThrow(() ->
             new RecoveryRefused(
                 "No group has slot " + slot + ", although all that the nodes know of answer.",
@@ -293,7 +300,7 @@ final class TableCorrection {
         .filter(it -> it.group() != from)
         .max(
             Comparator.comparing((ReportedSlots it) -> it.arriving().get(slot))
-                .thenComparing(it -> known.finalSlots().groupOf(slot) == it.group())
+                .thenComparing(it -> known.eventualSlots().groupOf(slot) == it.group())
                 .thenComparingInt(ReportedSlots::group))
         .map(ReportedSlots::group);
   }
@@ -303,7 +310,7 @@ final class TableCorrection {
     // Record moves between lost groups, so that the target's recovery can find the slots on the
     // source.
     for (ReportedSlots source : lost) {
-      MoveSide side = source.outgoing();
+      MoveSide side = source.outgoingMove();
       int owner = ReportedSlots.isOpen(side) ? owners[side.getSlots(0)] : source.group();
       if (owner != source.group() && isLost(owner) && mayReplace(source.group(), side.getId())) {
         moves.put(source.group(), moveRecord(side, source.group(), owner, MOVE_PHASE_COMMITTED));
@@ -329,7 +336,10 @@ final class TableCorrection {
    */
   private ClusterLayout table(SortedMap<Integer, Move> moves, BitSet reassigned) {
     SortedMap<Integer, GroupEpoch> epochs = new TreeMap<>();
-    known.table().getGroupEpochsList().forEach(entry -> epochs.put(entry.getGroup(), entry));
+    known
+        .slotTableRecord()
+        .getGroupEpochsList()
+        .forEach(entry -> epochs.put(entry.getGroup(), entry));
     for (ReportedSlots group : Stream.concat(serving.stream(), lost.stream()).toList()) {
       int id = group.group();
       long next = group.hasLeader() ? finalEpochOf(group, moves) : lostEpochOf(id, reassigned);
@@ -349,7 +359,7 @@ final class TableCorrection {
     }
     List<Integer> slotOwners = new ArrayList<>(Slots.COUNT);
     IntStream.of(owners).forEach(slotOwners::add);
-    return known.table().toBuilder()
+    return known.slotTableRecord().toBuilder()
         .setEpoch(epoch)
         .clearSlotOwners()
         .addAllSlotOwners(slotOwners)
@@ -361,7 +371,7 @@ final class TableCorrection {
   private static long finalEpochOf(ReportedSlots group, SortedMap<Integer, Move> moves) {
     long last = group.report().getEpoch();
     for (Move move : moves.values()) {
-      boolean releases = group.outgoing().getId() == move.getId() && !group.frozen().isEmpty();
+      boolean releases = group.outgoingMove().getId() == move.getId() && !group.frozen().isEmpty();
       if (move.getPhase() == MOVE_PHASE_COMMITTED && (releases || isReady(group, move.getId()))) {
         last = Math.max(last, move.getEpoch());
       }

@@ -119,7 +119,7 @@ public final class Replay implements AutoCloseable {
       departed = workspace.newEngine("departed/" + group);
     }
     KvCopy copy = new KvCopy(engine);
-    copy.save(copy.frozenSlots(), departed);
+    copy.copySlotsTo(copy.frozenSlots(), departed);
     departedSlots.or(copy.frozenSlots());
   }
 
@@ -143,7 +143,7 @@ public final class Replay implements AutoCloseable {
   }
 
   /** Reads every record, and checks the hash, the counts and the indexes against them. Slow. */
-  public void audit() throws ReplayException {
+  public void auditRecords() throws ReplayException {
     StateMachine.Size size = machine.size();
     boolean matches;
     if (machine instanceof KvStateMachine kv) {

@@ -93,7 +93,7 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   @Override
-  public long millis() {
+  public long clusterClockMillis() {
     return point.cut().getMillis();
   }
 
@@ -110,7 +110,7 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   @Override
-  public List<String> keyspaces() {
+  public List<String> etcdKeyspaces() {
     return point.groups().stream()
         .filter(group -> group.getKind() == GroupKind.GROUP_KIND_MVCC)
         .map(GroupBackup::getName)

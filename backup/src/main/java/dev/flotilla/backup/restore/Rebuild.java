@@ -57,13 +57,13 @@ public final class Rebuild {
    * The options of a restore.
    *
    * @param stateMillis the time of the replayed state
-   * @param minFloor the minimum value at which log indexes and revisions resume; see {@link
+   * @param minStartIndex the minimum value at which log indexes and revisions resume; see {@link
    *     CounterFloor}
    * @param shiftTtl whether keys keep their remaining TTL instead of their absolute expiry time
    * @param generation the random, nonzero id of the new cluster's timeline
    */
   public record Options(
-      long nowMicros, long stateMillis, long minFloor, boolean shiftTtl, long generation) {}
+      long nowMicros, long stateMillis, long minStartIndex, boolean shiftTtl, long generation) {}
 
   private final List<Replay> oldGroups;
   private final ClusterState initialState;
@@ -184,7 +184,7 @@ public final class Rebuild {
     }
     long floor =
         CounterFloor.of(highest, options.stateMillis() * MICROS_PER_MILLI, options.nowMicros());
-    return CounterFloor.origin(Math.max(floor, options.minFloor()), highestTerm);
+    return CounterFloor.origin(Math.max(floor, options.minStartIndex()), highestTerm);
   }
 
   /**
@@ -262,8 +262,9 @@ public final class Rebuild {
    */
   private void requireFeatureLevel() throws IOException {
     int level =
-        ClusterLevel.parseFrom(readOldMeta(StateKeys.LEVEL).orElse(ByteString.EMPTY)).getLevel();
-    if (level >= Levels.V0_4 && initialState.level() < level) {
+        ClusterLevel.parseFrom(readOldMeta(StateKeys.FEATURE_LEVEL).orElse(ByteString.EMPTY))
+            .getLevel();
+    if (level >= Levels.V0_4 && initialState.featureLevel() < level) {
       throw new RestoreRefusedException(
           "the backup is of level %s, so it needs nodes of release %s or later"
               .formatted(level, Levels.release(level)),
@@ -285,7 +286,7 @@ public final class Rebuild {
             shiftMillis,
             0);
     KvEngine engine = filler.fill(group, restore);
-    if (initialState.level() >= Levels.V0_4) {
+    if (initialState.featureLevel() >= Levels.V0_4) {
       restore.endTransactions(engine, decisions);
     }
     KvCopy result = new KvCopy(engine);

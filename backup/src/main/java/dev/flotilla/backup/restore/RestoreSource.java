@@ -24,14 +24,14 @@ public interface RestoreSource extends AutoCloseable {
   String cluster();
 
   /** Returns the point's time by the source cluster's clock, to which its expiry times refer. */
-  long millis();
+  long clusterClockMillis();
 
   /**
-   * Returns the real time of the point, which is earlier than {@link #millis} if the cluster's
-   * clock was ahead.
+   * Returns the real time of the point, which is earlier than {@link #clusterClockMillis} if the
+   * cluster's clock was ahead.
    */
   default long wallClockMillis() {
-    return millis();
+    return clusterClockMillis();
   }
 
   /** Returns warnings for the operator that the selected point may not be the intended one. */
@@ -40,7 +40,7 @@ public interface RestoreSource extends AutoCloseable {
   }
 
   /** Returns the names of the MVCC groups, each of which holds an etcd keyspace. */
-  List<String> keyspaces();
+  List<String> etcdKeyspaces();
 
   /** Reads and verifies everything that {@link #rebuild} would read, without using disk space. */
   void verify() throws IOException;

@@ -34,7 +34,8 @@ final class RestoredMeta {
       KvSettings settings,
       AccessTable access) {
     SortedMap<String, MessageLite> changed = new TreeMap<>();
-    ClusterLayout.Builder table = initialState.table().toBuilder().setEpoch(origin.index());
+    ClusterLayout.Builder table =
+        initialState.slotTableRecord().toBuilder().setEpoch(origin.index());
     for (GroupLayout group : initialState.groups().values()) {
       GroupLayout.Builder restored = group.toBuilder();
       // Routers keep the membership with the highest log position, so this one must exceed the old
@@ -53,7 +54,7 @@ final class RestoredMeta {
     changed.put(StateKeys.ACCESS, access);
 
     SortedMap<String, ByteString> keys = new TreeMap<>();
-    initialState.copy().entries().forEach((key, entry) -> keys.put(key, entry.value()));
+    initialState.rawEntries().entries().forEach((key, entry) -> keys.put(key, entry.value()));
     changed.forEach((key, record) -> keys.put(key, record.toByteString()));
     keys.put(StateKeys.GENERATION, ByteString.copyFromUtf8(Long.toHexString(generation)));
     return keys;

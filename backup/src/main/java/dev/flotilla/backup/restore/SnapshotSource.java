@@ -52,7 +52,7 @@ public final class SnapshotSource implements RestoreSource {
   @Override
   public String description() {
     return "the snapshot %s of the keyspace %s of the cluster %s"
-        .formatted(Instant.ofEpochMilli(millis()), header.getGroupName(), cluster());
+        .formatted(Instant.ofEpochMilli(clusterClockMillis()), header.getGroupName(), cluster());
   }
 
   @Override
@@ -66,12 +66,12 @@ public final class SnapshotSource implements RestoreSource {
   }
 
   @Override
-  public long millis() {
+  public long clusterClockMillis() {
     return header.getTakenMillis();
   }
 
   @Override
-  public List<String> keyspaces() {
+  public List<String> etcdKeyspaces() {
     return List.of(header.getGroupName());
   }
 

@@ -58,7 +58,7 @@ public final class GrpcSeedNode implements SeedNode, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<?> begin(Seed seed) {
+  public CompletableFuture<?> beginUpload(Seed seed) {
     return call(RestoreGrpc.getBeginMethod(), seed, CALL_TIMEOUT);
   }
 
@@ -68,7 +68,7 @@ public final class GrpcSeedNode implements SeedNode, AutoCloseable {
   }
 
   @Override
-  public CompletableFuture<?> seal(SeedId seed) {
+  public CompletableFuture<?> completeUpload(SeedId seed) {
     return call(RestoreGrpc.getSealMethod(), seed, SEAL_TIMEOUT);
   }
 

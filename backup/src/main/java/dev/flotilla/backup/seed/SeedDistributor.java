@@ -66,7 +66,7 @@ public record SeedDistributor(Map<Integer, SeedNode> nodes) {
    */
   public void stage(SeedFiles files, ProgressMeter progress) throws IOException {
     Seed seed = files.seed();
-    await(callVoters(seed, node -> node.begin(seed)));
+    await(callVoters(seed, node -> node.beginUpload(seed)));
     Deque<List<Call<?>>> inFlight = new ArrayDeque<>();
     for (int i = 0; i < seed.getFilesCount(); i++) {
       SnapshotFile file = seed.getFiles(i);
@@ -93,7 +93,7 @@ public record SeedDistributor(Map<Integer, SeedNode> nodes) {
     for (List<Call<?>> calls : inFlight) {
       await(calls);
     }
-    await(callVoters(seed, node -> node.seal(idOf(seed))));
+    await(callVoters(seed, node -> node.completeUpload(idOf(seed))));
   }
 
   /**

@@ -19,12 +19,12 @@ public interface SeedNode {
 
   CompletableFuture<SeedList> list();
 
-  CompletableFuture<?> begin(Seed seed);
+  CompletableFuture<?> beginUpload(Seed seed);
 
   CompletableFuture<?> write(SeedChunk chunk);
 
   /** Completes an upload: the node verifies the files and makes them durable. */
-  CompletableFuture<?> seal(SeedId seed);
+  CompletableFuture<?> completeUpload(SeedId seed);
 
   /** Starts the node's replica from a completely uploaded seed. The RPC's name is {@code Found}. */
   CompletableFuture<?> bootstrap(SeedId seed);

@@ -1,6 +1,6 @@
 package dev.flotilla.backup.service;
 
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.progress.ProgressMeter;
 import dev.flotilla.backup.storage.Target;
@@ -51,7 +51,7 @@ public final class ArchiveService {
    */
   public ArchiveService(
       WriterSession session,
-      ParallelWork logReads,
+      OrderedExecutor logReads,
       Target spoolDirectory,
       ServiceSettings settings,
       Clock clock,

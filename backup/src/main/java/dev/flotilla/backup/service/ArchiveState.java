@@ -76,7 +76,7 @@ final class ArchiveState {
                 .reduce(Math.max(restorableMillis, newestBackupMillis), Math::max);
         if (!backup.getChain().isEmpty()
             && intact.size() == log.size()
-            && generation.missingAfter(backup).isEmpty()) {
+            && generation.missingLogSegmentAfter(backup).isEmpty()) {
           backupChain = backup.getChain();
           backupMillis = newestBackupMillis;
         }

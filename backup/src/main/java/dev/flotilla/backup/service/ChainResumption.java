@@ -63,7 +63,7 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
                 .orElse(0));
     // A segment may be reported to the cluster before it is recorded in the inventory (the stored
     // catalog).
-    ArchiveProgress reported = session.earlierProgress();
+    ArchiveProgress reported = session.previousWriterProgress();
     if (last.isEmpty()
         || last.get().last() < requiredSequence
         || reported.getRestorableMillis()

@@ -1,7 +1,7 @@
 package dev.flotilla.backup.service;
 
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.progress.ProgressMeter;
@@ -78,7 +78,7 @@ final class GenerationArchiver {
    */
   GenerationArchiver(
       WriterSession session,
-      ParallelWork logReads,
+      OrderedExecutor logReads,
       Target spoolDirectory,
       ServiceSettings settings,
       Clock clock,
@@ -105,7 +105,7 @@ final class GenerationArchiver {
     }
     spool = new Spool(session.archive().store().withTarget(spoolDirectory), settings.spoolBytes());
     spool.load(generation);
-    state = new ArchiveState(generation, gaps, session.earlierProgress());
+    state = new ArchiveState(generation, gaps, session.previousWriterProgress());
     ChainResumption resumed = ChainResumption.find(session, generation, spool, divergenceReason);
     collector =
         new LogCollector(
@@ -204,7 +204,7 @@ final class GenerationArchiver {
 
   private Cut cut() throws SourceException {
     synchronized (cutLock) {
-      return session.source().cut();
+      return session.source().takeCut();
     }
   }
 
@@ -258,7 +258,7 @@ final class GenerationArchiver {
     if (state.isBackupDue(end, settings.backupInterval())) {
       try {
         BackupJob.Result result =
-            new BackupJob(session, new ChainLink(), progress, settings.readBack()).run();
+            new BackupJob(session, new ChainLink(), progress, settings.verifyReusedObjects()).run();
         log.accept(
             "backup %s is complete: %d bytes, of which %d were sent"
                 .formatted(result.manifest().getId(), result.bytes(), result.sentBytes()));

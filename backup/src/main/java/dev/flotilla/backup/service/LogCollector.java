@@ -1,7 +1,7 @@
 package dev.flotilla.backup.service;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.SegmentName;
 import dev.flotilla.backup.write.BackupJob;
@@ -45,7 +45,7 @@ final class LogCollector {
   }
 
   private final WriterSession session;
-  private final ParallelWork reads;
+  private final OrderedExecutor reads;
   private final Spool spool;
   private final Listener listener;
 
@@ -78,7 +78,7 @@ final class LogCollector {
    */
   LogCollector(
       WriterSession session,
-      ParallelWork reads,
+      OrderedExecutor reads,
       Spool spool,
       @Nullable ChainEnd resumed,
       String newestChain,

@@ -11,7 +11,8 @@ import java.time.Duration;
  * @param pruneInterval the interval between runs of pruning and log segment merging
  * @param spoolBytes the maximum size of the log that is buffered on the local disk until it is
  *     uploaded
- * @param readBack whether a backup verifies the objects that it shares with earlier backups
+ * @param verifyReusedObjects whether a backup verifies the objects that it shares with earlier
+ *     backups
  */
 public record ServiceSettings(
     Duration backupInterval,
@@ -19,4 +20,4 @@ public record ServiceSettings(
     Duration cutInterval,
     Duration pruneInterval,
     long spoolBytes,
-    boolean readBack) {}
+    boolean verifyReusedObjects) {}

@@ -71,7 +71,7 @@ public final class ServiceTask {
   }
 
   /** Runs the task like {@link #step}, but also logs and retries runtime exceptions. */
-  public Duration stepCatchingUnchecked() throws IOException {
+  public Duration runOnceCatchingUnchecked() throws IOException {
     try {
       return step();
     } catch (RuntimeException e) {

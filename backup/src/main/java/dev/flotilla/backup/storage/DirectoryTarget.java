@@ -98,7 +98,7 @@ public final class DirectoryTarget implements Target {
       }
       Files.move(tempFile, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
-      DiskFiles.closeAfter(e, () -> Files.deleteIfExists(tempFile));
+      DiskFiles.cleanUpAfterFailure(e, () -> Files.deleteIfExists(tempFile));
       throw Files.exists(file) ? protectedIfDenied(e) : e;
     }
     PrivateFiles.sync(directory);
@@ -120,7 +120,7 @@ public final class DirectoryTarget implements Target {
         path = path.resolve(name);
         PrivateFiles.createDirectory(path);
         if (top) {
-          PrivateFiles.restrict(path);
+          PrivateFiles.restrictToOwner(path);
         }
       }
     }
@@ -207,7 +207,7 @@ public final class DirectoryTarget implements Target {
   }
 
   private boolean isSystemFile(Path file) {
-    return ForeignFiles.includes(root.relativize(file).toString());
+    return IgnoredFiles.matches(root.relativize(file).toString());
   }
 
   /**

@@ -93,7 +93,7 @@ public final class PrivateFiles {
    * Restricts a directory to its owner, in case an earlier release or a copy left it accessible to
    * others.
    */
-  public static void restrict(Path directory) throws IOException {
+  public static void restrictToOwner(Path directory) throws IOException {
     try {
       if (!Files.isSymbolicLink(directory)
           && !Files.getPosixFilePermissions(directory).equals(DIRECTORY_PERMISSIONS)) {

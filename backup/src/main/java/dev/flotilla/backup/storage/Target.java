@@ -29,7 +29,7 @@ public interface Target extends AutoCloseable {
     }
 
     /** Returns whether the object is currently unreadable because it is in cold storage. */
-    public boolean isArchived() {
+    public boolean isInColdStorage() {
       return !archiveClass.isEmpty() && !thawed;
     }
   }

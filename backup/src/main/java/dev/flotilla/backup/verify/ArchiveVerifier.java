@@ -130,24 +130,24 @@ public final class ArchiveVerifier {
     generation.backups().forEach(backup -> unreadable.remove(backup.getId()));
     affected.addAll(unreadable);
 
-    Map<String, ObjectReference> parts = new LinkedHashMap<>();
+    Map<String, ObjectReference> chunks = new LinkedHashMap<>();
     List<RestorePoint> points = new ArrayList<>();
     for (BackupManifest backup : generation.backups()) {
-      ManifestObjects.fileParts(backup).forEach(part -> parts.put(part.getName(), part));
+      ManifestObjects.fileChunks(backup).forEach(chunk -> chunks.put(chunk.getName(), chunk));
       points.add(pointOf(generation, backup));
-      if (generation.missingAfter(backup).isPresent()) {
+      if (generation.missingLogSegmentAfter(backup).isPresent()) {
         affected.add(backup.getId());
       }
     }
     long bytes =
-        parts.values().stream().mapToLong(ObjectReference::getSize).sum()
+        chunks.values().stream().mapToLong(ObjectReference::getSize).sum()
             + points.stream().mapToLong(RestorePoint::logBytes).sum();
     progress.begin("verifying", bytes);
-    Set<String> damaged = readObjects(generation, List.copyOf(parts.values()));
+    Set<String> damaged = readObjects(generation, List.copyOf(chunks.values()));
     for (RestorePoint point : points) {
       boolean filesIntact =
-          ManifestObjects.fileParts(point.backup()).stream()
-              .noneMatch(part -> damaged.contains(part.getName()));
+          ManifestObjects.fileChunks(point.backup()).stream()
+              .noneMatch(chunk -> damaged.contains(chunk.getName()));
       boolean logIntact = verifyLog(generation, point);
       if (filesIntact && logIntact) {
         intact.add(point);
@@ -220,7 +220,7 @@ public final class ArchiveVerifier {
       throws IOException {
     Set<String> damaged = new HashSet<>();
     archive
-        .work()
+        .executor()
         .forEach(
             objects,
             object -> {
@@ -245,7 +245,7 @@ public final class ArchiveVerifier {
 
   private void recordOrThrow(ArchiveException problem, boolean canContinue)
       throws ArchiveException {
-    if (!canContinue || !problem.concernsOneObject()) {
+    if (!canContinue || !problem.isUnreadableObject()) {
       throw problem;
     }
     recordProblem(problem);

@@ -23,7 +23,7 @@ public record ReplayCheck(Archive archive, Workspace workspace, ProgressMeter pr
           "auditing the records",
           groups.all().stream().mapToLong(it -> it.machine().size().bytes()).sum());
       for (var group : groups.all()) {
-        group.audit();
+        group.auditRecords();
         progress.advance(group.machine().size().bytes());
       }
       return List.of();

@@ -80,29 +80,33 @@ public final class BackupJob {
   private final WriterSession session;
   private final LogArchive logArchive;
   private final ProgressMeter progress;
-  private final boolean readBack;
+  private final boolean verifyReusedObjects;
 
   /** Whether the attempt is copying checkpoints, each of which is available from only one node. */
-  private boolean copying;
+  private boolean copyingCheckpoints;
 
   /**
    * Creates a backup job.
    *
-   * @param readBack whether already stored objects are verified before the backup reuses them
+   * @param verifyReusedObjects whether already stored objects are verified before the backup reuses
+   *     them
    */
   public BackupJob(
-      WriterSession session, LogArchive logArchive, ProgressMeter progress, boolean readBack) {
+      WriterSession session,
+      LogArchive logArchive,
+      ProgressMeter progress,
+      boolean verifyReusedObjects) {
     this.session = session;
     this.logArchive = logArchive;
     this.progress = progress;
-    this.readBack = readBack;
+    this.verifyReusedObjects = verifyReusedObjects;
   }
 
   /**
    * Creates a job for a standalone backup without log archiving, as taken by {@code backup create}.
    */
-  public BackupJob(WriterSession session, ProgressMeter progress, boolean readBack) {
-    this(session, new NoLogArchive(session), progress, readBack);
+  public BackupJob(WriterSession session, ProgressMeter progress, boolean verifyReusedObjects) {
+    this(session, new NoLogArchive(session), progress, verifyReusedObjects);
   }
 
   /**
@@ -117,7 +121,7 @@ public final class BackupJob {
         boolean isTransient =
             switch (e.reason()) {
               case CHECKPOINT_LOST, COMPACTED, NO_SUCH_GROUP -> true;
-              case UNAVAILABLE -> copying;
+              case UNAVAILABLE -> copyingCheckpoints;
               case REFUSED, LEASE_TAKEN, LEASE_LOST -> false;
             };
         if (!isTransient || attempt == MAX_ATTEMPTS) {
@@ -130,12 +134,12 @@ public final class BackupJob {
   }
 
   private Result attempt() throws IOException {
-    copying = false;
+    copyingCheckpoints = false;
     Generation generation = session.read();
     // Add whatever an interrupted writer has stored to the inventory (the catalog of backups and
     // logs).
     session.completeInventory(generation);
-    ObjectUpload upload = new ObjectUpload(session, generation, readBack);
+    ObjectUpload upload = new ObjectUpload(session, generation, verifyReusedObjects);
     StartMarkers markers = new StartMarkers(session, generation);
     SortedMap<Integer, SourceCheckpoint> checkpoints =
         Collections.synchronizedSortedMap(new TreeMap<>());
@@ -145,14 +149,14 @@ public final class BackupJob {
         manifest = capture(generation, checkpoints, upload);
         // The marker keeps pruning from deleting the files of an interrupted backup.
         markers.start(manifest.getId());
-        copying = true;
+        copyingCheckpoints = true;
         copyFiles(manifest, checkpoints, upload);
-        copying = false;
+        copyingCheckpoints = false;
       } catch (ArchiveException e) {
         // Uploaded objects are kept for the retry, unless they leave no space for the log archive.
         if (e.isFull()) {
-          DiskFiles.closeAfter(e, upload::undo);
-          DiskFiles.closeAfter(e, markers::clear);
+          DiskFiles.cleanUpAfterFailure(e, upload::undo);
+          DiskFiles.cleanUpAfterFailure(e, markers::clear);
         }
         throw e;
       }
@@ -229,7 +233,7 @@ public final class BackupJob {
       }
       session
           .archive()
-          .work()
+          .executor()
           .forEach(
               withoutCheckpoint,
               group -> {
@@ -324,7 +328,7 @@ public final class BackupJob {
         "copying checkpoints", items.stream().mapToLong(item -> item.part().length()).sum());
     session
         .archive()
-        .work()
+        .executor()
         .forEach(
             items,
             item -> upload.store(item.checkpoint(), item.part()),

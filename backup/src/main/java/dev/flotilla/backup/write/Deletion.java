@@ -97,12 +97,12 @@ final class Deletion {
    */
   private static Map<StoredSegment, List<Target.ObjectInfo>> extractOriginals(
       LogChainListing chain, Map<String, Target.ObjectInfo> objects) {
-    NavigableMap<Long, StoredSegment> byFirst = new TreeMap<>();
-    chain.segments().forEach(segment -> byFirst.put(segment.name().first(), segment));
+    NavigableMap<Long, StoredSegment> byFirstSequence = new TreeMap<>();
+    chain.segments().forEach(segment -> byFirstSequence.put(segment.name().first(), segment));
     Map<StoredSegment, List<Target.ObjectInfo>> originals = new LinkedHashMap<>();
-    for (StoredSegment original : chain.replaced()) {
+    for (StoredSegment original : chain.supersededByMerge()) {
       StoredSegment merged =
-          Objects.requireNonNull(byFirst.floorEntry(original.name().first())).getValue();
+          Objects.requireNonNull(byFirstSequence.floorEntry(original.name().first())).getValue();
       String name = original.name().objectName();
       if (objects.containsKey(name) && !objects.containsKey(merged.name().objectName())) {
         originals.computeIfAbsent(merged, _ -> new ArrayList<>()).add(objects.remove(name));
@@ -120,12 +120,12 @@ final class Deletion {
       var _ = session.archive().store().get(merged.name().objectName());
       return true;
     } catch (ArchiveException e) {
-      if (!e.concernsOneObject()) {
+      if (!e.isUnreadableObject()) {
         throw e;
       }
       failures.add(e);
       LogChainListing originals =
-          LogChainListing.of(generation.chain(merged.name().chain()).replaced());
+          LogChainListing.of(generation.chain(merged.name().chain()).supersededByMerge());
       if (e.reason() == ArchiveException.Reason.DAMAGED
           && originals.firstAbsent(merged.name().first()) > merged.name().last()) {
         delete(merged.name().objectName()).ifPresent(failures::add);
@@ -141,7 +141,7 @@ final class Deletion {
     AtomicInteger refusals = new AtomicInteger();
     session
         .archive()
-        .work()
+        .executor()
         .forEach(
             objects,
             object ->

@@ -89,7 +89,7 @@ final class Expiry {
   private boolean overlapsRetention(BackupManifest backup, long logEndMillis) {
     long logMillis = logEndMillis - backup.getCut().getMillis();
     return ages.age(backup.getId()) - logMillis <= retentionMillis
-        || generation.missingAfter(backup).isPresent();
+        || generation.missingLogSegmentAfter(backup).isPresent();
   }
 
   private boolean anyIntact(List<BackupManifest> backups) throws IOException {

@@ -30,7 +30,7 @@ final class NoLogArchive implements BackupJob.LogArchive {
 
   @Override
   public Cut cut() throws SourceException {
-    return session.source().cut();
+    return session.source().takeCut();
   }
 
   @Override

@@ -28,7 +28,7 @@ final class ObjectUpload {
   private final WriterSession session;
   private final ObjectStore store;
   private final String prefix;
-  private final boolean readBack;
+  private final boolean verifyReusedObjects;
   private final Map<String, Target.ObjectInfo> existing = new HashMap<>();
 
   /**
@@ -50,11 +50,12 @@ final class ObjectUpload {
   /**
    * Creates an instance.
    *
-   * @param readBack whether an existing object is read and verified before the backup reuses it
+   * @param verifyReusedObjects whether an existing object is read and verified before the backup
+   *     reuses it
    */
-  ObjectUpload(WriterSession session, Generation generation, boolean readBack) {
+  ObjectUpload(WriterSession session, Generation generation, boolean verifyReusedObjects) {
     this.session = session;
-    this.readBack = readBack;
+    this.verifyReusedObjects = verifyReusedObjects;
     store = session.archive().store();
     prefix = ObjectNames.objects(session.generation());
     generation.objects().stream()
@@ -122,12 +123,12 @@ final class ObjectUpload {
       return false;
     }
     try {
-      if (readBack) {
+      if (verifyReusedObjects) {
         var _ = store.get(session.generation(), reference);
       }
       return true;
     } catch (ArchiveException e) {
-      if (e.concernsOneObject()) {
+      if (e.isUnreadableObject()) {
         return false;
       }
       throw e;

@@ -129,7 +129,7 @@ public final class Pruner {
 
   /** Returns the current time by the metadata group's clock. */
   private long clusterMillis() throws IOException {
-    return session.source().record().getMetaMillis();
+    return session.source().readBackupRecord().getMetaMillis();
   }
 
   /**
@@ -257,13 +257,13 @@ public final class Pruner {
    * it.
    */
   private void recordReportedBackup(Generation generation) throws IOException {
-    String id = ObjectNames.backupId(session.earlierProgress().getBackupMillis());
+    String id = ObjectNames.backupId(session.previousWriterProgress().getBackupMillis());
     if (!generation.backupIds().contains(id)) {
       String manifest = ObjectNames.backups(generation.name()) + id;
       try {
         session.recordBackup(session.archive().store().get(manifest, BackupManifest.parser()));
       } catch (ArchiveException e) {
-        if (!e.concernsOneObject()) {
+        if (!e.isUnreadableObject()) {
           throw e;
         }
       }

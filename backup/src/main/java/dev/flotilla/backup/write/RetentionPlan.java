@@ -65,7 +65,7 @@ record RetentionPlan(
     generation
         .chains()
         .values()
-        .forEach(chain -> chain.replaced().forEach(it -> replaced.add(it.name())));
+        .forEach(chain -> chain.supersededByMerge().forEach(it -> replaced.add(it.name())));
 
     List<Target.ObjectInfo> objects = new ArrayList<>();
     for (Target.ObjectInfo object : generation.objects()) {
@@ -90,7 +90,7 @@ record RetentionPlan(
         boolean wanted =
             needed.contains(baseName) || (!marker.isEmpty() && !referenced.contains(name));
         unused = ObjectNames.HASH.matcher(baseName).matches() && (isTemporary || !wanted);
-      } else if (name.equals(ObjectNames.started(generation.name()) + baseName)) {
+      } else if (name.equals(ObjectNames.startMarkers(generation.name()) + baseName)) {
         unused = ObjectNames.BACKUP_ID.matcher(baseName).matches() && !object.name().equals(marker);
       } else {
         unused = isTemporary && name.startsWith(ObjectNames.backups(generation.name()));

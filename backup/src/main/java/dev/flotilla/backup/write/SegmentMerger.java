@@ -79,7 +79,7 @@ public final class SegmentMerger {
     LogSegment.Builder merged = LogSegment.newBuilder();
     session
         .archive()
-        .work()
+        .executor()
         .forEach(
             run,
             this::read,
@@ -102,7 +102,7 @@ public final class SegmentMerger {
     try {
       return Optional.of(session.archive().store().get(name.objectName(), LogSegment.parser()));
     } catch (ArchiveException e) {
-      if (e.concernsOneObject()) {
+      if (e.isUnreadableObject()) {
         return Optional.empty();
       }
       throw e;

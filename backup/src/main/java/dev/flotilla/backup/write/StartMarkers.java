@@ -39,11 +39,11 @@ final class StartMarkers {
     return idsIn(generation).subSet(oldest, newest).stream()
         .filter(id -> generation.backupIds().subSet(id, newest).isEmpty())
         .findFirst()
-        .map(id -> ObjectNames.started(generation.name()) + id);
+        .map(id -> ObjectNames.startMarkers(generation.name()) + id);
   }
 
   private static SortedSet<String> idsIn(Generation generation) {
-    String prefix = ObjectNames.started(generation.name());
+    String prefix = ObjectNames.startMarkers(generation.name());
     List<String> ids =
         generation.objects().stream()
             .map(Target.ObjectInfo::name)
@@ -61,7 +61,7 @@ final class StartMarkers {
   void start(String id) throws IOException {
     if (pending(generation, ObjectNames.millisOf(id)).isEmpty()) {
       ids.add(id);
-      session.put(ObjectNames.started(generation.name()) + id, new byte[0]);
+      session.put(ObjectNames.startMarkers(generation.name()) + id, new byte[0]);
     }
   }
 
@@ -69,7 +69,7 @@ final class StartMarkers {
     try {
       // Delete only the newest marker. Older ones remain only if the storage rejects deletions.
       if (!ids.isEmpty()) {
-        session.delete(ObjectNames.started(generation.name()) + ids.getLast());
+        session.delete(ObjectNames.startMarkers(generation.name()) + ids.getLast());
       }
     } catch (ArchiveException _) {
       // A leftover marker is harmless, and pruning deletes it.

@@ -54,11 +54,11 @@ record TargetLease(
     // A writer renews its lease, stores a restore point, and then reports it. So the target has
     // everything that the record read before the listing reports, and the record read afterwards
     // covers everything in the listing.
-    BackupRecord before = source.record().getRecord();
+    BackupRecord before = source.readBackupRecord().getRecord();
     Generation current = archive.generation(ObjectNames.generation(before.getGeneration()));
     Generation known =
         current.objects().isEmpty() ? nearestAncestor(archive, before, current) : current;
-    RecordReply after = source.record();
+    RecordReply after = source.readBackupRecord();
 
     String location = archive.store().canonicalLocation();
     String recorded = known.inventory().getLease();
@@ -80,7 +80,7 @@ record TargetLease(
         continue;
       }
       try {
-        WriterLease lease = source.acquire(name, writer, WriterSession.LEASE_TTL);
+        WriterLease lease = source.acquireWriterLease(name, writer, WriterSession.LEASE_TTL);
         return new TargetLease(lease, name, recorded, after.getMetaMillis(), wasRolledBack);
       } catch (SourceException e) {
         if (e.reason() != SourceException.Reason.LEASE_TAKEN || !belongsToOtherTarget) {

@@ -276,7 +276,7 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /** Returns the progress that the target's previous writer reported to the cluster. */
-  public ArchiveProgress earlierProgress() {
+  public ArchiveProgress previousWriterProgress() {
     return targetRecord().getProgress();
   }
 
@@ -284,7 +284,7 @@ public final class WriterSession implements AutoCloseable {
    * Returns whether the target is empty although its previous writer reported a restorable point.
    */
   public boolean wasEmptied() throws ArchiveException {
-    if (earlierProgress().getRestorableMillis() <= NOTHING_RESTORABLE) {
+    if (previousWriterProgress().getRestorableMillis() <= NOTHING_RESTORABLE) {
       return false;
     }
     for (String name : archive.generationNames()) {

@@ -373,7 +373,7 @@ final class GroupRecoveryTest {
   }
 
   private void putRecordOf(ArchiveRig rig) {
-    ByteString record = rig.cluster.record().getRecord().toByteString();
+    ByteString record = rig.cluster.readBackupRecord().getRecord().toByteString();
     cluster.write(new MetaTransaction().put(BackupRecords.KEY, record));
   }
 

@@ -165,7 +165,7 @@ final class ModelNodes implements RecoveryPorts {
         cluster.states.get(
             Math.max(Math.min(1, cluster.states.size() - 1), cluster.states.size() - 1 - lag));
     return Inspection.newBuilder()
-        .setLayout(seen.copy().toProto())
+        .setLayout(seen.rawEntries().toProto())
         .addAllKept(new ReplicaCopies(disk(nodeAt(address))).listKept())
         .build();
   }
@@ -236,7 +236,7 @@ final class ModelNodes implements RecoveryPorts {
     }
 
     @Override
-    public CompletableFuture<?> begin(Seed started) {
+    public CompletableFuture<?> beginUpload(Seed started) {
       seed = started;
       return DONE;
     }
@@ -248,7 +248,7 @@ final class ModelNodes implements RecoveryPorts {
     }
 
     @Override
-    public CompletableFuture<?> seal(SeedId id) {
+    public CompletableFuture<?> completeUpload(SeedId id) {
       change("seal " + node);
       return DONE;
     }

@@ -32,11 +32,11 @@ final class RecoveryDuringMovesTest {
   private static final boolean ALL = "all".equals(System.getProperty("flotilla.recovery"));
 
   /** Begin, pages, Freeze, the seal, the decision, Activate, Release, Trim and the end. */
-  private static final int STEPS_OF_A_MOVE = firstStepWith(state -> state.moves().isEmpty());
+  private static final int STEPS_OF_A_MOVE = firstStepWith(state -> state.slotMoves().isEmpty());
 
   private static final int DECISION =
       firstStepWith(
-          state -> state.moves().get(SOURCE).getPhase() == MovePhase.MOVE_PHASE_COMMITTED);
+          state -> state.slotMoves().get(SOURCE).getPhase() == MovePhase.MOVE_PHASE_COMMITTED);
 
   private static final int EVERYTHING = 1_000;
 
@@ -268,8 +268,8 @@ final class RecoveryDuringMovesTest {
       cluster.stopMover();
       cluster.write(
           new MetaTransaction()
-              .delete(StateKeys.MOVES + SOURCE)
-              .put(StateKeys.SLOTS, before.table().toByteString()));
+              .delete(StateKeys.SLOT_MOVES + SOURCE)
+              .put(StateKeys.SLOTS, before.slotTableRecord().toByteString()));
       cluster.startMover();
       assertThat(cluster.runUntil(Duration.ofSeconds(10), cluster::isSettled)).isFalse();
 

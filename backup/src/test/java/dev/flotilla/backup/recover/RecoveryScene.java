@@ -15,7 +15,7 @@ import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.move.MoveOptions;
 import dev.flotilla.control.move.MoveSettings;
-import dev.flotilla.control.move.Mover;
+import dev.flotilla.control.move.SlotMover;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
@@ -96,7 +96,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
       new PriorityQueue<>(Comparator.comparingLong(Task::atNanos).thenComparingLong(Task::number));
   private long nowNanos;
   private long numbers;
-  private @Nullable Mover mover;
+  private @Nullable SlotMover mover;
 
   RecoveryScene() throws IOException {
     List<GroupView> views =
@@ -186,7 +186,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
   void follow() {
     ClusterState state = ClusterState.of(readMeta(StateKeys.PREFIX)).orElseThrow();
     states.add(state);
-    Mover running = mover;
+    SlotMover running = mover;
     if (running != null) {
       after(0, () -> running.update(state));
     }
@@ -208,7 +208,8 @@ final class RecoveryScene implements GroupCalls, StateStore {
     RouterEnvironment environment =
         new RouterEnvironment(() -> nowNanos, this::after, new Random(1));
     mover =
-        new Mover(this, this, environment, new MoveOptions(this::millis, MOVES, MoveListener.NONE));
+        new SlotMover(
+            this, this, environment, new MoveOptions(this::millis, MOVES, MoveListener.NONE));
     mover.update(state());
   }
 
@@ -289,7 +290,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
   }
 
   boolean isSettled() {
-    return state().moves().isEmpty()
+    return state().slotMoves().isEmpty()
         && state().slots().slotCount(TARGET) == WANTED.slotCount(TARGET);
   }
 
@@ -299,7 +300,9 @@ final class RecoveryScene implements GroupCalls, StateStore {
         .as(() ->
             scenario
                 + ": moves "
-                + state().moves().values().stream().map(it -> it.toBuilder().clearSlots()).toList())
+                + state().slotMoves().values().stream()
+                    .map(it -> it.toBuilder().clearSlots())
+                    .toList())
         .isTrue();
     for (int id : List.of(SOURCE, TARGET)) {
       KvStateMachine machine = (KvStateMachine) group(id).machine;
@@ -311,8 +314,8 @@ final class RecoveryScene implements GroupCalls, StateStore {
           .as(scenario)
           .isEqualTo(state().slots().slotCount(id));
       assertThat(claims.report().getEpoch()).as(scenario).isEqualTo(state().slots().epochOf(id));
-      assertThat(claims.outgoing().getSlotsList()).as(scenario).isEmpty();
-      assertThat(claims.incoming().getSlotsList()).as(scenario).isEmpty();
+      assertThat(claims.outgoingMove().getSlotsList()).as(scenario).isEmpty();
+      assertThat(claims.incomingMove().getSlotsList()).as(scenario).isEmpty();
       assertThat(machine.audit().stateHash()).as(scenario).isEqualTo(machine.stateHash());
     }
   }

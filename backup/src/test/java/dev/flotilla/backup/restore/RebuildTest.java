@@ -231,7 +231,7 @@ final class RebuildTest {
             .build()
             .toByteString();
     put(old.group(META), StateKeys.ACCESS, access);
-    put(old.group(META), StateKeys.MOVES + 1, ByteString.EMPTY);
+    put(old.group(META), StateKeys.SLOT_MOVES + 1, ByteString.EMPTY);
     put(old.group(META), "backup/writer", ByteString.EMPTY);
     RecordedCluster restored = old.restore(2, at(LATER));
 
@@ -248,7 +248,7 @@ final class RebuildTest {
     assertThat(List.of(state.slots().epoch(), state.slots().epochOf(1), state.slots().epochOf(2)))
         .containsOnly(floor);
     entries.remove(StateKeys.GENERATION);
-    assertThat(entries.keySet()).isEqualTo(restored.founded.copy().entries().keySet());
+    assertThat(entries.keySet()).isEqualTo(restored.founded.rawEntries().entries().keySet());
   }
 
   @Test

@@ -171,7 +171,7 @@ final class RestoreDuringTransactionsTest {
     old.getFirst().requireHash(cut.firstHash);
     old.getLast().requireHash(cut.secondHash);
     for (Replay replay : old) {
-      replay.audit();
+      replay.auditRecords();
     }
     return RecordedCluster.restore(old, workspace, groups, RecordedCluster.at(START_MILLIS + 1));
   }

@@ -69,7 +69,7 @@ final class RestoreOfCollectionsTest {
   private RecordedGroup restore(int entries, int groups) throws IOException {
     Workspace workspace = RecordedCluster.workspace();
     Replay replay = group.replay(workspace, entries);
-    replay.audit();
+    replay.auditRecords();
     return RecordedCluster.restore(
             List.of(replay), workspace, groups, RecordedCluster.at(START_MILLIS + 1))
         .ownerOf(KEY.toStringUtf8());

@@ -107,7 +107,7 @@ final class RestoreTargetTest {
     }
 
     @Override
-    public CompletableFuture<?> begin(Seed seed) {
+    public CompletableFuture<?> beginUpload(Seed seed) {
       return change(() -> seeds.begin(seed));
     }
 
@@ -117,7 +117,7 @@ final class RestoreTargetTest {
     }
 
     @Override
-    public CompletableFuture<?> seal(SeedId seed) {
+    public CompletableFuture<?> completeUpload(SeedId seed) {
       return change(() -> seeds.seal(seed));
     }
 

@@ -2,7 +2,7 @@ package dev.flotilla.backup.service;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.fixture.ArchiveRig;
 import java.io.IOException;
@@ -24,7 +24,7 @@ final class DistantClusterTest {
 
   @BeforeEach
   void addGroups() {
-    rig.logReads = new ParallelWork(Thread::startVirtualThread, GROUPS);
+    rig.logReads = new OrderedExecutor(Thread::startVirtualThread, GROUPS);
     IntStream.rangeClosed(4, GROUPS).forEach(rig.cluster::addGroup);
   }
 

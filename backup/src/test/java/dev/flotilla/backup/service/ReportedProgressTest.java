@@ -84,7 +84,7 @@ final class ReportedProgressTest {
           throw new IllegalStateException("a bug");
         };
 
-    assertThat(tasks.getFirst().stepCatchingUnchecked()).isPositive();
+    assertThat(tasks.getFirst().runOnceCatchingUnchecked()).isPositive();
     assertThat(rig.log).singleElement().asString().contains("IllegalStateException: a bug");
 
     rig.spool.beforeWrite = () -> {};

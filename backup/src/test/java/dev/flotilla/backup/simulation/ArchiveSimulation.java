@@ -139,7 +139,7 @@ final class ArchiveSimulation {
   }
 
   private String generation() {
-    return ObjectNames.generation(rig.cluster.record().getRecord().getGeneration());
+    return ObjectNames.generation(rig.cluster.readBackupRecord().getRecord().getGeneration());
   }
 
   private RetentionRules.Moment now() {

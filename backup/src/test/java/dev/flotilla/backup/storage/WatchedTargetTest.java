@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.archive.Archive;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.fixture.ArchiveRig;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.service.ArchiveService;
@@ -38,12 +38,12 @@ final class WatchedTargetTest {
 
   @Test
   void whileTheTargetIsEmptyTheLogWaitsAndTheAgeGrows() throws IOException {
-    Archive archive = new Archive(new ObjectStore(target, null), ParallelWork.SERIAL);
+    Archive archive = new Archive(new ObjectStore(target, null), OrderedExecutor.SERIAL);
     Duration day = Duration.ofDays(1);
     ArchiveService service =
         new ArchiveService(
             WriterSession.open(rig.cluster, archive, "test", rig.cluster),
-            ParallelWork.SERIAL,
+            OrderedExecutor.SERIAL,
             rig.spool,
             new ServiceSettings(
                 day, day, ArchiveRig.CUT_EVERY, Duration.ofMinutes(1), 1 << 30, true),

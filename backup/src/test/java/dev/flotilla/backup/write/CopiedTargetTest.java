@@ -33,7 +33,8 @@ final class CopiedTargetTest {
 
     second.assertIntact();
     rig.assertIntact();
-    assertThat(rig.cluster.record().getRecord().getTargetsMap()).containsOnlyKeys("memory", lease);
+    assertThat(rig.cluster.readBackupRecord().getRecord().getTargetsMap())
+        .containsOnlyKeys("memory", lease);
     try (WriterSession _ = second.session()) {
       assertThatThrownBy(at("/link", second.target.objects)::create).hasMessageContaining("lease");
     }
@@ -53,7 +54,7 @@ final class CopiedTargetTest {
     rig.cluster.expireLeases();
     openKnowingThatItIsACopy(copy);
 
-    assertThat(rig.cluster.record().getRecord().getTargetsMap()).containsKey("/copy");
+    assertThat(rig.cluster.readBackupRecord().getRecord().getTargetsMap()).containsKey("/copy");
   }
 
   private static void openKnowingThatItIsACopy(ArchiveRig copy) throws IOException {

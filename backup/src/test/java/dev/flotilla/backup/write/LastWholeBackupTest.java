@@ -230,7 +230,8 @@ final class LastWholeBackupTest {
     rig.target.locked = name -> !name.endsWith("/inventory");
     rig.start(Duration.ofMinutes(2), Duration.ofMinutes(1), 1 << 30);
     rig.rounds(70);
-    assertThat(rig.generation().chains().firstEntry().getValue().replaced()).hasSizeGreaterThan(55);
+    assertThat(rig.generation().chains().firstEntry().getValue().supersededByMerge())
+        .hasSizeGreaterThan(55);
     assertThat(rig.log).anyMatch(line -> line.contains("AccessDenied"));
     assertThat(rig.problems()).isEmpty();
     rig.cluster.expireLeases();

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import dev.flotilla.backup.archive.Archive;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.fixture.ArchiveRig;
 import dev.flotilla.backup.format.ObjectStore;
@@ -81,7 +81,7 @@ final class ObjectUploadTest {
 
   private BackupJob.Result create(boolean readBack) throws IOException {
     sent.clear();
-    Archive archive = new Archive(new ObjectStore(new Bucket(), null), ParallelWork.SERIAL);
+    Archive archive = new Archive(new ObjectStore(new Bucket(), null), OrderedExecutor.SERIAL);
     try (WriterSession session = WriterSession.open(rig.cluster, archive, "test", rig.cluster)) {
       return new BackupJob(session, ArchiveRig.SILENT, readBack).run();
     }

@@ -10,7 +10,7 @@ import dev.flotilla.bench.report.Experiment;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.ProcessUsage;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
@@ -54,7 +54,7 @@ public final class BeyondBenchmark extends Benchmark {
   }
 
   // By default, 3 rounds of 20 seconds, after 40 seconds of warm-up.
-  @Mixin private Timing timing = new Timing(3, 20, 40);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 20, /* warmup= */ 40);
 
   @Option(
       names = "--only",
@@ -98,7 +98,7 @@ public final class BeyondBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> comparedSystems() {
+  protected Map<String, ServerStarter> comparedSystems() {
     return parts.contains(Part.COMPARE)
         ? Map.of("Kvrocks", new RedisServers.Kvrocks(kvrocksProgram()))
         : Map.of();
@@ -111,7 +111,7 @@ public final class BeyondBenchmark extends Benchmark {
 
   private void runParts(Testbed testbed, TrialRunner runner)
       throws IOException, InterruptedException {
-    SlotData data = new SlotData((long) (times * memoryBytes()));
+    PerSlotDataset data = new PerSlotDataset((long) (times * memoryBytes()));
     CappedCluster cluster = load(testbed, runner, data);
     List<String> violations = new ArrayList<>();
     if (parts.contains(Part.COMPARE) && !compare(testbed, runner, cluster, data)) {
@@ -144,7 +144,7 @@ public final class BeyondBenchmark extends Benchmark {
     }
   }
 
-  private CappedCluster load(Testbed testbed, TrialRunner runner, SlotData data)
+  private CappedCluster load(Testbed testbed, TrialRunner runner, PerSlotDataset data)
       throws IOException, InterruptedException {
     CappedCluster cluster = new CappedCluster(testbed, memoryBytes());
     if (savedCluster != null && Files.exists(savedCluster)) {
@@ -163,7 +163,7 @@ public final class BeyondBenchmark extends Benchmark {
     return cluster;
   }
 
-  private static void requireKeys(CappedCluster cluster, SlotData data)
+  private static void requireKeys(CappedCluster cluster, PerSlotDataset data)
       throws IOException, InterruptedException {
     cluster.awaitReady();
     try (BulkCommands bulk = new BulkCommands(cluster.redisPort())) {
@@ -178,7 +178,8 @@ public final class BeyondBenchmark extends Benchmark {
    * Compares GET and SET throughput with Kvrocks, and returns whether all requests to Flotilla
    * succeeded.
    */
-  private boolean compare(Testbed testbed, TrialRunner runner, CappedCluster cluster, SlotData data)
+  private boolean compare(
+      Testbed testbed, TrialRunner runner, CappedCluster cluster, PerSlotDataset data)
       throws IOException, InterruptedException {
     List<Server> servers = new ArrayList<>();
     startKvrocks(testbed, runner, data).ifPresent(servers::add);
@@ -208,7 +209,7 @@ public final class BeyondBenchmark extends Benchmark {
               .mapToLong(Sample::failures)
               .sum();
     }
-    testbed.keepOnly(Set.of());
+    testbed.discardAllExcept(Set.of());
     cluster.checkAlive();
     return failures == 0;
   }
@@ -220,9 +221,9 @@ public final class BeyondBenchmark extends Benchmark {
    * fractions of the memory limit, which their defaults would exceed. WAL archiving is disabled,
    * because there are no replicas.
    */
-  private Optional<Server> startKvrocks(Testbed testbed, TrialRunner runner, SlotData data)
+  private Optional<Server> startKvrocks(Testbed testbed, TrialRunner runner, PerSlotDataset data)
       throws IOException, InterruptedException {
-    Starter starter =
+    ServerStarter starter =
         new RedisServers.Kvrocks(
             kvrocksProgram(),
             testbed.cgroups.limitMemory(memoryBytes(), List.of()),
@@ -247,7 +248,7 @@ public final class BeyondBenchmark extends Benchmark {
     return Optional.of(new Server(Subject.KVROCKS, port, kvrocks.pids()));
   }
 
-  private Reading restore(Testbed testbed, Path backups, Path scratch, SlotData data)
+  private Reading restore(Testbed testbed, Path backups, Path scratch, PerSlotDataset data)
       throws IOException, InterruptedException {
     CappedCluster cluster = new CappedCluster(testbed, memoryBytes());
     cluster.startEmpty(false);

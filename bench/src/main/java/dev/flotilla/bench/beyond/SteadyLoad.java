@@ -30,7 +30,8 @@ final class SteadyLoad implements AutoCloseable {
   /**
    * The length of an HVALS reply after {@link RespConnection} has joined the values with spaces.
    */
-  private static final int HASH_REPLY_BYTES = SlotData.VALUE_BYTES + SlotData.FIELDS - 1;
+  private static final int HASH_REPLY_BYTES =
+      PerSlotDataset.VALUE_BYTES + PerSlotDataset.FIELDS - 1;
 
   private enum CommandKind {
     GET,
@@ -61,7 +62,7 @@ final class SteadyLoad implements AutoCloseable {
     }
   }
 
-  private final SlotData data;
+  private final PerSlotDataset data;
   private final int port;
   private final RunLog log;
   private final ExecutorService threads = Executors.newFixedThreadPool(CONNECTIONS);
@@ -71,7 +72,7 @@ final class SteadyLoad implements AutoCloseable {
   private long intervalStartNanos;
   private long reportedFailures;
 
-  SteadyLoad(SlotData data, int port, RunLog log) {
+  SteadyLoad(PerSlotDataset data, int port, RunLog log) {
     this.data = data;
     this.port = port;
     this.log = log;
@@ -138,7 +139,7 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   private CheckedCommand newCommand(CommandKind kind, SplittableRandom random) {
-    Predicate<String> isValue = reply -> reply.length() == SlotData.VALUE_BYTES;
+    Predicate<String> isValue = reply -> reply.length() == PerSlotDataset.VALUE_BYTES;
     return switch (kind) {
       case GET -> new CheckedCommand(isValue, "GET", data.randomStringKey(random));
       case HVALS ->
@@ -151,8 +152,8 @@ final class SteadyLoad implements AutoCloseable {
               "0"::equals,
               "HSET",
               data.randomHashKey(random),
-              SlotData.field(random.nextInt(SlotData.FIELDS)),
-              SlotData.value(random, SlotData.FIELD_BYTES));
+              PerSlotDataset.field(random.nextInt(PerSlotDataset.FIELDS)),
+              PerSlotDataset.value(random, PerSlotDataset.FIELD_BYTES));
       case SET_WITH_TTL ->
           new CheckedCommand(
               "OK"::equals,
@@ -168,7 +169,7 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   private static String value(SplittableRandom random) {
-    return SlotData.value(random, SlotData.VALUE_BYTES);
+    return PerSlotDataset.value(random, PerSlotDataset.VALUE_BYTES);
   }
 
   private void recordFailure(String message) {

@@ -17,7 +17,7 @@ public record BulkKeys(int valueBytes) {
   private static final String ALPHABET =
       "0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz-_";
   private static final int DIGITS = 7;
-  private static final int CHARACTERS_PER_DRAW = 10;
+  private static final int CHARACTERS_PER_RANDOM_LONG = 10;
 
   public String key(int number) {
     String digits = Integer.toString(number);
@@ -39,7 +39,7 @@ public record BulkKeys(int valueBytes) {
     char[] value = new char[valueBytes];
     long bits = 0;
     for (int i = 0; i < valueBytes; i++, bits >>>= 6) {
-      if (i % CHARACTERS_PER_DRAW == 0) {
+      if (i % CHARACTERS_PER_RANDOM_LONG == 0) {
         bits = random.nextLong();
       }
       value[i] = ALPHABET.charAt((int) (bits & 63));

@@ -23,10 +23,10 @@ import tools.jackson.databind.json.JsonMapper;
 public final class EtcdDrivers implements SystemDrivers {
 
   /** The client type that multiplexes all operations over one gRPC channel. */
-  public static final String SHARED = "grpc-shared";
+  public static final String GRPC_SHARED_CHANNEL = "grpc-shared";
 
   /** The client type with one gRPC channel, and so one TCP connection, per concurrent operation. */
-  public static final String SEPARATE = "grpc-separate";
+  public static final String GRPC_SEPARATE_CHANNELS = "grpc-separate";
 
   /**
    * The client type with one keep-alive connection to the JSON gateway per concurrent operation.
@@ -39,8 +39,8 @@ public final class EtcdDrivers implements SystemDrivers {
     String leader = leader(servers);
     InetSocketAddress address = SystemDrivers.address(leader);
     return switch (clientType) {
-      case SHARED -> EtcdClient.drivers(address, false, TIMEOUT);
-      case SEPARATE -> EtcdClient.drivers(address, true, TIMEOUT);
+      case GRPC_SHARED_CHANNEL -> EtcdClient.drivers(address, false, TIMEOUT);
+      case GRPC_SEPARATE_CHANNELS -> EtcdClient.drivers(address, true, TIMEOUT);
       case JSON -> new EtcdJsonProtocol(leader).drivers(address, TIMEOUT);
       default -> throw new IllegalArgumentException("etcd has no client type " + clientType);
     };

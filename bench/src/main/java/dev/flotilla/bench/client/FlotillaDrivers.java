@@ -18,19 +18,19 @@ public final class FlotillaDrivers implements SystemDrivers {
    * The client type in which all operations share the Java client's native gRPC streams to the
    * leaders.
    */
-  public static final String STREAM = "stream";
+  public static final String NATIVE_GRPC = "stream";
 
   /**
    * The client type with one Java client, which has its own streams and client id, per concurrent
    * operation.
    */
-  public static final String STREAM_SEPARATE = "stream-separate";
+  public static final String NATIVE_GRPC_SEPARATE = "stream-separate";
 
   /**
    * The client type that posts HTTP forms to the balancer, with one keep-alive connection per
    * concurrent operation.
    */
-  public static final String FORM = "form";
+  public static final String HTTP_FORM = "form";
 
   private static final int EVENT_LOOPS = 1;
 
@@ -40,13 +40,13 @@ public final class FlotillaDrivers implements SystemDrivers {
   @Override
   public Driver.Factory factory(String clientType, String cluster, List<String> servers)
       throws IOException {
-    if (clientType.equals(FORM)) {
+    if (clientType.equals(HTTP_FORM)) {
       String balancer = servers.getFirst();
       return new FormProtocol(balancer).drivers(SystemDrivers.address(balancer), TIMEOUT);
     }
     NativeDrivers drivers = streams.get(clientType);
     if (drivers == null) {
-      boolean separate = clientType.equals(STREAM_SEPARATE);
+      boolean separate = clientType.equals(NATIVE_GRPC_SEPARATE);
       drivers =
           new NativeDrivers(
               cluster, servers.subList(1, servers.size()), EVENT_LOOPS, separate, TIMEOUT);

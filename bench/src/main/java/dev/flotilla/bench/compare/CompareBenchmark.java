@@ -8,7 +8,7 @@ import dev.flotilla.bench.report.MarkdownText;
 import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.server.BenchEnvironment;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
@@ -58,7 +58,7 @@ public final class CompareBenchmark extends Benchmark {
   record Load(int keys, List<Integer> outstanding, double writeSeconds, double readSeconds) {}
 
   // By default, 3 rounds of 10 seconds, each measurement after 3 seconds of warm-up.
-  @Mixin private Timing timing = new Timing(3, 10, 3);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 10, /* warmup= */ 3);
 
   @Option(
       names = "--only",
@@ -73,7 +73,7 @@ public final class CompareBenchmark extends Benchmark {
       description = "A smoke test of a few minutes: one round, short warm-up, unreliable figures.")
   private boolean quick;
 
-  private final IntFunction<List<SystemUnderTest>> systemsWithMemory;
+  private final IntFunction<List<SystemUnderTest>> systemsForMemoryMib;
   private Load load;
   private Set<String> installed = Set.of();
   private int failedTrials;
@@ -83,10 +83,10 @@ public final class CompareBenchmark extends Benchmark {
   }
 
   CompareBenchmark(
-      BenchWorkspace workspace, IntFunction<List<SystemUnderTest>> systemsWithMemory, Load load) {
+      BenchWorkspace workspace, IntFunction<List<SystemUnderTest>> systemsForMemoryMib, Load load) {
     // The number is the default base port.
     super(workspace, 28_080);
-    this.systemsWithMemory = systemsWithMemory;
+    this.systemsForMemoryMib = systemsForMemoryMib;
     this.load = load;
   }
 
@@ -107,11 +107,11 @@ public final class CompareBenchmark extends Benchmark {
   }
 
   private List<SystemUnderTest> systems() {
-    return systemsWithMemory.apply(memoryMib());
+    return systemsForMemoryMib.apply(memoryMib());
   }
 
   @Override
-  protected Map<String, Starter> comparedSystems() {
+  protected Map<String, ServerStarter> comparedSystems() {
     return systems().stream()
         .filter(system -> only.isEmpty() || only.contains(system.name()))
         .collect(Collectors.toMap(SystemUnderTest::name, SystemUnderTest::starter));
@@ -168,7 +168,7 @@ public final class CompareBenchmark extends Benchmark {
         }
         testbed.log.print("%s failed: %s%n%s", system.name(), e, testbed.logTails());
       } finally {
-        testbed.keepOnly(Set.of());
+        testbed.discardAllExcept(Set.of());
       }
     }
     failedTrials++;

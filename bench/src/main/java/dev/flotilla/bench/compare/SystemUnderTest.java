@@ -1,7 +1,7 @@
 package dev.flotilla.bench.compare;
 
 import dev.flotilla.bench.report.Subject;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import java.util.List;
 
 /**
@@ -21,7 +21,7 @@ record SystemUnderTest(
     String variant,
     String description,
     String caveats,
-    Starter starter,
+    ServerStarter starter,
     String drivers,
     List<ClientType> clientTypes) {
 

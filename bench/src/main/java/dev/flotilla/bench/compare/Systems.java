@@ -5,8 +5,8 @@ import dev.flotilla.bench.client.FlotillaDrivers;
 import dev.flotilla.bench.client.RedisDrivers;
 import dev.flotilla.bench.compare.SystemUnderTest.ClientType;
 import dev.flotilla.bench.report.Subject;
+import dev.flotilla.bench.server.CompetitorServers;
 import dev.flotilla.bench.server.FlotillaStarter;
-import dev.flotilla.bench.server.PlainServers;
 import java.util.List;
 
 /** Defines the systems that {@code bench/run compare} measures. */
@@ -14,9 +14,9 @@ final class Systems {
 
   private static final List<ClientType> FLOTILLA_CLIENT_TYPES =
       List.of(
-          new ClientType(FlotillaDrivers.STREAM, "native stream, shared"),
-          new ClientType(FlotillaDrivers.STREAM_SEPARATE, "native stream, a client each"),
-          new ClientType(FlotillaDrivers.FORM, "form HTTP through the balancer"));
+          new ClientType(FlotillaDrivers.NATIVE_GRPC, "native stream, shared"),
+          new ClientType(FlotillaDrivers.NATIVE_GRPC_SEPARATE, "native stream, a client each"),
+          new ClientType(FlotillaDrivers.HTTP_FORM, "form HTTP through the balancer"));
 
   private Systems() {}
 
@@ -52,11 +52,11 @@ final class Systems {
             "three members, default settings except the size of the store (8 GiB); clients use"
                 + " the leader",
             "",
-            new PlainServers.Etcd(),
+            new CompetitorServers.Etcd(),
             EtcdDrivers.class.getName(),
             List.of(
-                new ClientType(EtcdDrivers.SHARED, "gRPC, one connection"),
-                new ClientType(EtcdDrivers.SEPARATE, "gRPC, a connection each"),
+                new ClientType(EtcdDrivers.GRPC_SHARED_CHANNEL, "gRPC, one connection"),
+                new ClientType(EtcdDrivers.GRPC_SEPARATE_CHANNELS, "gRPC, a connection each"),
                 new ClientType(EtcdDrivers.JSON, "JSON gateway, a connection each"))),
         new SystemUnderTest(
             "rheakv",
@@ -66,7 +66,7 @@ final class Systems {
                 + " because RheaKV rebuilds it from the log at each start; reads `ReadOnlySafe`;"
                 + " statistics off",
             "",
-            PlainServers.Java.RHEAKV,
+            CompetitorServers.Java.RHEAKV,
             "dev.flotilla.bench.compare.rheakv.RheaKvDrivers",
             List.of(
                 new ClientType("batched", "one client that batches"),
@@ -86,7 +86,7 @@ final class Systems {
                 + "know it answers with old values, so these figures stand for a weaker promise"
                 + " than the others.",
             // The build directory, main class, versioned Maven artifact and port offset.
-            new PlainServers.Java(
+            new CompetitorServers.Java(
                 "ratis", "dev.flotilla.bench.compare.ratis.RatisServer", "ratis-server", 220),
             "dev.flotilla.bench.compare.ratis.RatisDrivers",
             List.of(
@@ -99,7 +99,7 @@ final class Systems {
             "one process, `appendonly yes`, `appendfsync always`, no snapshots, no replica: an"
                 + " upper bound for replicated systems",
             "",
-            new PlainServers.Redis(),
+            new CompetitorServers.Redis(),
             RedisDrivers.class.getName(),
             List.of(new ClientType(RedisDrivers.RESP, "RESP, a connection each"))));
   }

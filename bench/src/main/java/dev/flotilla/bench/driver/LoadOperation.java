@@ -28,8 +28,8 @@ public sealed interface LoadOperation {
     return switch (this) {
       case Get _ -> Kind.READ;
       case Set _ -> Kind.WRITE;
-      case SetIf _, Transfer _ -> Kind.MODIFY;
-      case Both both -> both.first().kind();
+      case SetIf _, AccountTransfer _ -> Kind.MODIFY;
+      case TwoKeyTransaction both -> both.first().kind();
       case Pipeline all -> all.operations().getFirst().kind();
       case Scan _ -> Kind.SCAN;
     };
@@ -70,7 +70,7 @@ public sealed interface LoadOperation {
   record Scan(byte[] key, int limit, String cursor) implements LoadOperation {}
 
   /** Two sets or two gets in one transaction. Few drivers support it. */
-  record Both(LoadOperation first, LoadOperation second) implements LoadOperation {
+  record TwoKeyTransaction(LoadOperation first, LoadOperation second) implements LoadOperation {
     @Override
     public byte[] key() {
       return first.key();
@@ -86,5 +86,5 @@ public sealed interface LoadOperation {
   }
 
   /** Moves one unit from the account {@code key} to another. Few drivers support it. */
-  record Transfer(byte[] key, byte[] to) implements LoadOperation {}
+  record AccountTransfer(byte[] key, byte[] to) implements LoadOperation {}
 }

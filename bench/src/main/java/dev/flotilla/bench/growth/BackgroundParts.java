@@ -23,7 +23,7 @@ import java.util.List;
  * whose speed is the baseline for a move or an export.
  */
 final class BackgroundParts {
-  private static final BulkKeys KEYS = new BulkKeys(256);
+  private static final BulkKeys KEYS_WITH_256_BYTE_VALUES = new BulkKeys(256);
   private static final double LEAD_IN_SECONDS = 2;
   private static final Duration COMMAND_TIMEOUT = Duration.ofHours(1);
   private static final String MIB_PER_SECOND_COLUMN = "keys and values, MiB a second";
@@ -42,14 +42,14 @@ final class BackgroundParts {
         new WriteLoad(
             new FormProtocol(balancer)
                 .drivers(SystemDrivers.address(balancer), SystemDrivers.TIMEOUT),
-            new Dataset("bench-", run.keys(), KEYS.valueBytes()),
+            new Dataset("bench-", run.keys(), KEYS_WITH_256_BYTE_VALUES.valueBytes()),
             Scale.CLIENTS,
             LEAD_IN_SECONDS);
   }
 
   private void preload() throws IOException, InterruptedException {
     if (cluster.completedWarmUps.add("filling")) {
-      BulkLoader.overHttp(cluster.address(), KEYS).load(0, run.keys());
+      BulkLoader.overHttp(cluster.address(), KEYS_WITH_256_BYTE_VALUES).load(0, run.keys());
       double rate = writes.run(run.shortWarmUpSeconds()).perSecond();
       run.testbed().log.print("filled with %,d keys, %,.0f writes a second", run.keys(), rate);
     }
@@ -197,6 +197,7 @@ final class BackgroundParts {
   private static Reading copyRate(long keys, long startNanos) {
     Reading reading = Reading.of(keys, startNanos, 0);
     return reading.withDetail(
-        MIB_PER_SECOND_COLUMN, reading.perSecond() * KEYS.bytes(1) / (1 << 20));
+        MIB_PER_SECOND_COLUMN,
+        reading.perSecond() * KEYS_WITH_256_BYTE_VALUES.bytes(1) / (1 << 20));
   }
 }

@@ -3,8 +3,8 @@ package dev.flotilla.bench.growth;
 import dev.flotilla.bench.load.Dataset;
 import dev.flotilla.bench.report.GrowthPage;
 import dev.flotilla.bench.report.StoredRun;
-import dev.flotilla.bench.server.PlainServers;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.CompetitorServers;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.targets.StartParts;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
@@ -80,7 +80,7 @@ public final class GrowthBenchmark extends Benchmark {
   }
 
   // By default, 3 rounds of 5 seconds, after 90 seconds of warm-up.
-  @Mixin private Timing timing = new Timing(3, 5, 90);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 5, /* warmup= */ 90);
 
   @Option(
       names = "--only",
@@ -158,7 +158,7 @@ public final class GrowthBenchmark extends Benchmark {
 
   private void measure(Part part, Testbed testbed, TrialRunner runner)
       throws IOException, InterruptedException {
-    testbed.keepOnly(part.reusedSystems());
+    testbed.discardAllExcept(part.reusedSystems());
     GrowthRun run = new GrowthRun(testbed, runner, timing, keys);
     try {
       switch (part) {
@@ -189,9 +189,9 @@ public final class GrowthBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> comparedSystems() {
+  protected Map<String, ServerStarter> comparedSystems() {
     return parts().contains(Part.LIGHT) || parts().contains(Part.IDLE)
-        ? Map.of("etcd", new PlainServers.Etcd())
+        ? Map.of("etcd", new CompetitorServers.Etcd())
         : Map.of();
   }
 

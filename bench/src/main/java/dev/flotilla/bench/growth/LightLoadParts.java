@@ -45,7 +45,7 @@ record LightLoadParts(GrowthRun run) {
             new Competitor(
                 GrowthTrial.LIGHT,
                 flotilla,
-                writes(flotilla, FlotillaDrivers.class, FlotillaDrivers.FORM, rate)),
+                writes(flotilla, FlotillaDrivers.class, FlotillaDrivers.HTTP_FORM, rate)),
             new Competitor(
                 GrowthTrial.LIGHT_ETCD,
                 etcd,

@@ -61,7 +61,9 @@ record WarmUpCurve(List<WarmUpCurve.Slice> slices) {
                 0,
                 before.stream().mapToLong(Slice::failures).sum())
             .withDetail(GrowthTrial.SECONDS_TO_FULL_SPEED, seconds);
-    return reached.isPresent() ? reading : reading.withDetail(GrowthTrial.GAVE_UP, 1);
+    return reached.isPresent()
+        ? reading
+        : reading.withDetail(GrowthTrial.FULL_SPEED_NOT_REACHED, 1);
   }
 
   List<Long> rates() {

@@ -45,7 +45,7 @@ record WarmUpTimePart(GrowthRun run) {
                 () ->
                     WarmUpCurve.measure(run.formLoad(cluster)::writes, run.timing().warmup, goal));
     run.testbed().log.print("a new cluster, a second: %s", curve.rates());
-    run.testbed().keepOnly(Set.of(Kind.FLOTILLA));
+    run.testbed().discardAllExcept(Set.of(Kind.FLOTILLA));
     return curve;
   }
 }

@@ -50,11 +50,11 @@ public enum Mix {
     return distribution;
   }
 
-  public boolean scans() {
+  public boolean hasScans() {
     return scans > 0;
   }
 
-  public boolean modifies() {
+  public boolean hasReadModifyWrites() {
     return reads + updates + inserts + scans < 100;
   }
 

@@ -25,7 +25,7 @@ public final class Stats {
   private final Map<LoadOperation.Kind, Histogram> latencies =
       new EnumMap<>(LoadOperation.Kind.class);
   private final Map<String, Failures> failures = new TreeMap<>();
-  private final long[] groups = new long[MAX_GROUPS];
+  private final long[] successCountByGroup = new long[MAX_GROUPS];
   private long conflicts;
   private long scheduled;
   private long dropped;
@@ -44,7 +44,7 @@ public final class Stats {
     latencies
         .computeIfAbsent(kind, _ -> histogram())
         .recordValue(Math.clamp(latencyNanos, 0, MAX_LATENCY_NANOS));
-    groups[group >= 0 && group < MAX_GROUPS ? group : 0]++;
+    successCountByGroup[group >= 0 && group < MAX_GROUPS ? group : 0]++;
   }
 
   /** Counts a failure. Conflicts of conditional writes are expected and counted separately. */
@@ -94,8 +94,8 @@ public final class Stats {
       other.failures.forEach(this::add);
       other.failures.clear();
       for (int group = 0; group < MAX_GROUPS; group++) {
-        groups[group] += other.groups[group];
-        other.groups[group] = 0;
+        successCountByGroup[group] += other.successCountByGroup[group];
+        other.successCountByGroup[group] = 0;
       }
       conflicts += other.conflicts;
       scheduled += other.scheduled;
@@ -127,8 +127,8 @@ public final class Stats {
   public synchronized Map<Integer, Long> successesByGroup() {
     Map<Integer, Long> result = new TreeMap<>();
     for (int group = 0; group < MAX_GROUPS; group++) {
-      if (groups[group] > 0) {
-        result.put(group, groups[group]);
+      if (successCountByGroup[group] > 0) {
+        result.put(group, successCountByGroup[group]);
       }
     }
     return result;

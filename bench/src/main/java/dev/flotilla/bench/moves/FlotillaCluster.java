@@ -20,7 +20,8 @@ import java.util.stream.Stream;
  */
 final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   private static final String GROUP = "added";
-  private static final Pattern PAUSE = Pattern.compile("event=move-done .* pause_ms=(\\d+)");
+  private static final Pattern MIGRATION_PAUSE_LOG_LINE =
+      Pattern.compile("event=move-done .* pause_ms=(\\d+)");
 
   private final String balancer;
   private final GroupsApi groups;
@@ -107,7 +108,7 @@ final class FlotillaCluster implements GrowingCluster, AutoCloseable {
     try (Stream<Path> files =
         Files.find(directory, 3, (path, _) -> path.toString().endsWith(".log"))) {
       for (Path log : files.filter(Files::isRegularFile).toList()) {
-        PAUSE
+        MIGRATION_PAUSE_LOG_LINE
             .matcher(Files.readString(log, StandardCharsets.ISO_8859_1))
             .results()
             .forEach(match -> pauses.add(Long.parseLong(match.group(1))));

@@ -40,7 +40,7 @@ public final class MovesBenchmark extends Benchmark {
   private static final int VALKEY_PORT_OFFSET = 100;
 
   // By default, 1 round of 20 seconds, after 60 seconds of warm-up.
-  @Mixin private Timing timing = new Timing(1, 20, 60);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 1, /* seconds= */ 20, /* warmup= */ 60);
 
   @Option(names = "--groups", description = "Initial number of groups.")
   private int groups = 3;
@@ -106,7 +106,7 @@ public final class MovesBenchmark extends Benchmark {
       new ResultRecorder(runner, testbed.log, round, Subject.FLOTILLA, before, after)
           .store(result, flotilla.pausesMillis(), keys, valueBytes);
     }
-    testbed.keepOnly(Set.of());
+    testbed.discardAllExcept(Set.of());
     if (!valkey.isEmpty()) {
       Processes processes = testbed.newProcesses("valkey");
       ValkeyCluster cluster =

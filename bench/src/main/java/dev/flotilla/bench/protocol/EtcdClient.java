@@ -70,7 +70,9 @@ public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
               stub.range(RangeRequest.newBuilder().setKey(key).build()),
               response -> check(get, response),
               callback);
-      case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
+      case LoadOperation.TwoKeyTransaction _,
+          LoadOperation.AccountTransfer _,
+          LoadOperation.Pipeline _ ->
           throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan scan ->
           completeWhenDone(

@@ -47,14 +47,17 @@ final class NativeClient implements CallbackDriver.Client {
       case LoadOperation.Set set -> write(put(set.key(), set.value()));
       case LoadOperation.SetIf set ->
           write(put(set.key(), set.value()).setCondition(Conditions.revisionIs(set.revision())));
-      // The size limit is at least INLINE_BYTES, which any read may request without reserving
+      // The size limit is at least SMALL_RESPONSE_BYTES, which any read may request without
+      // reserving
       // memory.
       case LoadOperation.Get get ->
           KvRequest.Read.ofValue(
               get.key(),
-              Math.max(KvRequest.INLINE_BYTES, get.expectedLength()),
+              Math.max(KvRequest.SMALL_RESPONSE_BYTES, get.expectedLength()),
               Consistency.LINEARIZABLE);
-      case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
+      case LoadOperation.TwoKeyTransaction _,
+          LoadOperation.AccountTransfer _,
+          LoadOperation.Pipeline _ ->
           throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan _ ->
           throw new IllegalArgumentException("a scan goes over all groups; streams go to one");

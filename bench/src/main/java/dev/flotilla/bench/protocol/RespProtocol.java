@@ -41,9 +41,9 @@ public record RespProtocol(
   static final List<byte[]> WAITAOF = List.of(ascii("WAITAOF"), ascii("1"), ascii("1"), ascii("0"));
   private static final short CRLF = '\r' << 8 | '\n';
   private static final byte[] NONE = {};
-  private static final Reply NUMBER = new Reply(":", NONE);
-  static final Reply NUMBERS = new Reply("numbers, not all positive", NONE);
-  static final Reply POSITIVE_NUMBERS = new Reply("*", NONE);
+  private static final Reply INTEGER = new Reply(":", NONE);
+  static final Reply INTEGER_ARRAY = new Reply("numbers, not all positive", NONE);
+  static final Reply POSITIVE_INTEGER_ARRAY = new Reply("*", NONE);
 
   /**
    * A decoded reply.
@@ -120,7 +120,9 @@ public record RespProtocol(
         return checked;
       }
     }
-    return waitsForDisks ? expect(POSITIVE_NUMBERS.line, replies.getLast()) : CheckedAnswer.OK;
+    return waitsForDisks
+        ? expect(POSITIVE_INTEGER_ARRAY.line, replies.getLast())
+        : CheckedAnswer.OK;
   }
 
   private CheckedAnswer checkOne(LoadOperation command, Reply reply) {
@@ -130,7 +132,7 @@ public record RespProtocol(
           ? CheckedAnswer.ofValue(get, reply.value, 0, 0)
           : expect("$", reply);
     }
-    return expect(write instanceof SetCommand ? "+OK" : NUMBER.line, reply);
+    return expect(write instanceof SetCommand ? "+OK" : INTEGER.line, reply);
   }
 
   static CheckedAnswer expect(String line, Reply reply) {
@@ -160,12 +162,13 @@ public record RespProtocol(
                 new Reply("$", ByteBufUtil.getBytes(bulk.content()));
             case SimpleStringRedisMessage text -> new Reply("+" + text.content(), NONE);
             case ErrorRedisMessage error -> new Reply("-" + error.content(), NONE);
-            case IntegerRedisMessage _ -> NUMBER;
-            case ArrayRedisMessage array when arePositive(array.children()) -> POSITIVE_NUMBERS;
+            case IntegerRedisMessage _ -> INTEGER;
+            case ArrayRedisMessage array when arePositive(array.children()) ->
+                POSITIVE_INTEGER_ARRAY;
             case ArrayRedisMessage array
                 when !array.children().isEmpty()
                     && array.children().stream().allMatch(IntegerRedisMessage.class::isInstance) ->
-                NUMBERS;
+                INTEGER_ARRAY;
             default -> new Reply(reply.toString(), NONE);
           });
       if (replies.size() == replyCount) {

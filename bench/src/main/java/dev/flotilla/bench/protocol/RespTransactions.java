@@ -37,14 +37,14 @@ public record RespTransactions(boolean waitsForDisks)
   }
 
   @Override
-  public CheckedAnswer check(LoadOperation operation, List<RespProtocol.Reply> answers) {
+  public CheckedAnswer check(LoadOperation operation, List<RespProtocol.Reply> replies) {
     // A reply's line identifies its type. EXEC may return any integers, whereas WAITAOF must count
     // at least one local and one replica fsync.
-    String positive = RespProtocol.POSITIVE_NUMBERS.line();
-    RespProtocol.Reply exec = answers.get(COMMANDS - 1);
-    if (!exec.line().equals(positive) && !exec.line().equals(RespProtocol.NUMBERS.line())) {
+    String positive = RespProtocol.POSITIVE_INTEGER_ARRAY.line();
+    RespProtocol.Reply exec = replies.get(COMMANDS - 1);
+    if (!exec.line().equals(positive) && !exec.line().equals(RespProtocol.INTEGER_ARRAY.line())) {
       return RespProtocol.expect(positive, exec);
     }
-    return waitsForDisks ? RespProtocol.expect(positive, answers.getLast()) : CheckedAnswer.OK;
+    return waitsForDisks ? RespProtocol.expect(positive, replies.getLast()) : CheckedAnswer.OK;
   }
 }

@@ -43,7 +43,9 @@ public final class RestProtocol extends HttpProtocol {
               OCTET_STREAM_HEADER + "If-Match: \"" + set.revision() + "\"\r\n",
               set.value());
       case LoadOperation.Get _ -> write(out, "GET /v1/kv/" + key, "", NO_BODY);
-      case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
+      case LoadOperation.TwoKeyTransaction _,
+          LoadOperation.AccountTransfer _,
+          LoadOperation.Pipeline _ ->
           throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan scan -> {
         String from = scan.cursor().isEmpty() ? "" : "&cursor=" + scan.cursor();
@@ -68,7 +70,9 @@ public final class RestProtocol extends HttpProtocol {
             case 404 -> CheckedAnswer.mismatch("the key is absent");
             default -> response.toFailure();
           };
-      case LoadOperation.Both _, LoadOperation.Transfer _, LoadOperation.Pipeline _ ->
+      case LoadOperation.TwoKeyTransaction _,
+          LoadOperation.AccountTransfer _,
+          LoadOperation.Pipeline _ ->
           throw new IllegalArgumentException("this driver sends no transactions or pipelines");
       case LoadOperation.Scan scan ->
           response.status() == 200 ? checkScan(scan, response) : response.toFailure();

@@ -111,7 +111,7 @@ final class LostWrites {
     NewKeys keys = new NewKeys("bench-" + fault.name() + "-");
     long startNanos = System.nanoTime();
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
-      double limit = RedisServers.TIMEOUT.toSeconds();
+      double maxSeconds = RedisServers.TIMEOUT.toSeconds();
       // Send single SETs, without pipelining, WAITAOF or a warm-up.
       Future<?> load =
           thread.submit(() ->
@@ -121,7 +121,7 @@ final class LostWrites {
                   new RespProtocol(1, false),
                   (_, _) -> keys,
                   0,
-                  limit));
+                  maxSeconds));
       try {
         Await.until("a write succeeds", RedisServers.TIMEOUT, () -> keys.successes.get() > 0);
         Thread.sleep(DELAY_BEFORE_FAULT);

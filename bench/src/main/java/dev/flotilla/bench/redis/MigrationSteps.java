@@ -27,11 +27,11 @@ import org.jspecify.annotations.Nullable;
 final class MigrationSteps {
   private static final Duration TIMEOUT = Duration.ofHours(2);
   private static final int VALUE_BYTES = 256;
-  private static final int WRITES_PER_STEP = 20;
+  private static final int WRITES_PER_INTERVAL = 20;
 
   /**
-   * The interval between write batches. With {@link #WRITES_PER_STEP}, this gives 1,000 writes per
-   * second.
+   * The interval between write batches. With {@link #WRITES_PER_INTERVAL}, this gives 1,000 writes
+   * per second.
    */
   private static final Duration WRITE_INTERVAL = Duration.ofMillis(20);
 
@@ -101,7 +101,7 @@ final class MigrationSteps {
 
   /** Replaces the cluster with a new one, and returns the time until it was ready. */
   double startCluster(String... extraOptions) throws IOException, InterruptedException {
-    testbed.keepOnly(Set.of());
+    testbed.discardAllExcept(Set.of());
     List<String> options = new ArrayList<>(List.of("--groups=3", "--nodes=3"));
     options.addAll(List.of(extraOptions));
     Map<String, String> variables = new HashMap<>(testbed.serverVariables());
@@ -158,7 +158,7 @@ final class MigrationSteps {
         }
         writer.pipeline(
             random
-                .ints((due - steps) * WRITES_PER_STEP, 0, keys)
+                .ints((due - steps) * WRITES_PER_INTERVAL, 0, keys)
                 .mapToObj(this::writeCommand)
                 .toList());
         steps = due;

@@ -7,7 +7,7 @@ import dev.flotilla.bench.report.RedisPage;
 import dev.flotilla.bench.report.RedisRow;
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.report.Subject;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
@@ -76,7 +76,7 @@ public final class RedisBenchmark extends Benchmark {
   private static final int IDLE_DURATION_FACTOR = 5;
 
   // By default, 3 rounds of 2 seconds, after 90 seconds of warm-up.
-  @Mixin private Timing timing = new Timing(3, 2, 90);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 2, /* warmup= */ 90);
 
   @Option(
       names = "--only",
@@ -156,9 +156,9 @@ public final class RedisBenchmark extends Benchmark {
       description = "How long the part aging waits for disk space to be reclaimed.")
   private double settle = 60;
 
-  private final Starter valkey =
+  private final ServerStarter valkey =
       new RedisServers.Valkey(System.getenv().getOrDefault("VALKEY_SERVER", "valkey-server"));
-  private final Starter kvrocks =
+  private final ServerStarter kvrocks =
       new RedisServers.Kvrocks(System.getenv().getOrDefault("KVROCKS", "kvrocks"));
   private Set<String> installed = Set.of();
 
@@ -207,8 +207,8 @@ public final class RedisBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> comparedSystems() {
-    Map<String, Starter> programs = new TreeMap<>(Map.of(VALKEY, valkey, KVROCKS, kvrocks));
+  protected Map<String, ServerStarter> comparedSystems() {
+    Map<String, ServerStarter> programs = new TreeMap<>(Map.of(VALKEY, valkey, KVROCKS, kvrocks));
     programs.keySet().retainAll(alone ? List.of() : rivals);
     return programs;
   }
@@ -380,7 +380,7 @@ public final class RedisBenchmark extends Benchmark {
               new RedisLoad(
                   RedisRow.GET_UNCACHED,
                   subject,
-                  isFlotilla ? manyKeys.getPreloaded(smallBalancer()) : many));
+                  isFlotilla ? manyKeys.getPreloaded(smallCacheBalancerPort()) : many));
         }
         case GET_STALE -> {
           CommandLoop stale = isFlotilla ? commands.getPreloaded(stalePort()) : get;
@@ -391,11 +391,11 @@ public final class RedisBenchmark extends Benchmark {
       }
     }
 
-    private int smallBalancer() throws IOException, InterruptedException {
-      return anotherBalancer(Kind.SMALL_BALANCER, Map.of("FLOTILLA_JAVA_OPTS", SMALL_HEAP));
+    private int smallCacheBalancerPort() throws IOException, InterruptedException {
+      return extraBalancerPort(Kind.SMALL_BALANCER, Map.of("FLOTILLA_JAVA_OPTS", SMALL_HEAP));
     }
 
-    private int anotherBalancer(Kind kind, Map<String, String> extra)
+    private int extraBalancerPort(Kind kind, Map<String, String> extra)
         throws IOException, InterruptedException {
       Map<String, String> variables = new TreeMap<>(testbed.serverVariables());
       variables.putAll(extra);
@@ -471,10 +471,10 @@ public final class RedisBenchmark extends Benchmark {
     }
 
     private List<Integer> bothBalancers() throws IOException, InterruptedException {
-      return List.of(port, anotherBalancer(Kind.SECOND_BALANCER, Map.of()));
+      return List.of(port, extraBalancerPort(Kind.SECOND_BALANCER, Map.of()));
     }
 
-    private int portOf(Kind kind, Starter starter) throws IOException, InterruptedException {
+    private int portOf(Kind kind, ServerStarter starter) throws IOException, InterruptedException {
       Deployment servers = others.get(kind);
       if (servers == null) {
         servers = testbed.start(kind, starter);
@@ -528,7 +528,7 @@ public final class RedisBenchmark extends Benchmark {
     }
 
     private void measureValkeyFailover(RedisRow fault) throws IOException, InterruptedException {
-      testbed.keepOnly(Set.of());
+      testbed.discardAllExcept(Set.of());
       Reading reading = LostWrites.measureValkey(fault, testbed.start(Kind.VALKEY, valkey));
       store(fault, 1, Subject.VALKEY, reading);
     }

@@ -121,14 +121,14 @@ final class RedisLoadRunner {
   void interleave(Function<Subject, List<Long>> pids, double cacheWarmUpSeconds)
       throws IOException, InterruptedException {
     for (RedisRow row : loads.stream().map(RedisLoad::row).distinct().toList()) {
-      List<TrialRunner.Candidate> entrants = new ArrayList<>();
+      List<TrialRunner.Candidate> candidates = new ArrayList<>();
       for (RedisLoad load : loads.stream().filter(each -> each.row() == row).toList()) {
         if (load.subject() == Subject.FLOTILLA) {
           warmUp(load, cacheWarmUpSeconds);
         }
-        entrants.add(candidate(load, pids.apply(load.subject())));
+        candidates.add(candidate(load, pids.apply(load.subject())));
       }
-      attempt(RunLog.label(row), () -> runner.interleave(row.experiment, entrants));
+      attempt(RunLog.label(row), () -> runner.interleave(row.experiment, candidates));
     }
   }
 

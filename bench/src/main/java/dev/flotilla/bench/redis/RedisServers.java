@@ -8,7 +8,7 @@ import dev.flotilla.bench.server.FlotillaStarter;
 import dev.flotilla.bench.server.LocalHttp;
 import dev.flotilla.bench.server.Loopback;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.testbed.Testbed.Kind;
 import java.io.IOException;
 import java.net.ConnectException;
@@ -34,7 +34,7 @@ public final class RedisServers {
    * A Valkey primary with two replicas, all of which sync their append-only files before they
    * reply.
    */
-  record Valkey(String program) implements Starter {
+  record Valkey(String program) implements ServerStarter {
     @Override
     public String version(BenchEnvironment environment) throws IOException, InterruptedException {
       return versionOf(program, "VALKEY_SERVER");
@@ -74,7 +74,7 @@ public final class RedisServers {
    * @param wrapper a command prefix through which the program is run; may be empty
    */
   public record Kvrocks(String program, List<String> wrapper, List<String> options)
-      implements Starter {
+      implements ServerStarter {
     public Kvrocks(String program) {
       this(program, List.of(), List.of());
     }
@@ -110,7 +110,7 @@ public final class RedisServers {
    */
   record SecondBalancer(
       Kind kind, Path data, Map<String, String> variables, boolean closesStalePort)
-      implements Starter {
+      implements ServerStarter {
     @Override
     public String version(BenchEnvironment environment) {
       return "";
@@ -137,7 +137,7 @@ public final class RedisServers {
   }
 
   /** An existing {@code flotilla up --processes} cluster, which the user starts and stops. */
-  record ExistingCluster(Path data) implements Starter {
+  record ExistingCluster(Path data) implements ServerStarter {
     @Override
     public String version(BenchEnvironment environment) {
       return "";
@@ -159,7 +159,7 @@ public final class RedisServers {
       throws IOException, InterruptedException {
     String line;
     try {
-      line = Loopback.firstLine("", program, "--version");
+      line = Loopback.firstOutputLine("", program, "--version");
     } catch (IOException e) {
       throw new IOException(
           "%s is left out: put it on the PATH, or name it in the variable %s"

@@ -143,7 +143,8 @@ public final class GrowthPage {
   private void addWarmUpRow() {
     List<Sample> starts = samples(GrowthTrial.NEW);
     // A trial gives up if the new cluster has not reached the goal by the end of the warm-up time.
-    boolean gaveUp = starts.stream().anyMatch(start -> start.detail(GrowthTrial.GAVE_UP) > 0);
+    boolean gaveUp =
+        starts.stream().anyMatch(start -> start.detail(GrowthTrial.FULL_SPEED_NOT_REACHED) > 0);
     Target target = atMost(30);
     addRow(
         "seconds of load until a new cluster reaches 0.9 of its full speed"

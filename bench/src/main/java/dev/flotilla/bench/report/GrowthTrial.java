@@ -31,7 +31,7 @@ public enum GrowthTrial {
 
   // The column headings of the additional metrics that are compared with performance targets.
   public static final String SECONDS_TO_FULL_SPEED = "s until 0.9 of the warm rate";
-  public static final String GAVE_UP = "gave up before that";
+  public static final String FULL_SPEED_NOT_REACHED = "gave up before that";
   public static final String DEVICE_BYTES = "written by the device, bytes";
   public static final String CPU_PERCENT = "% of a core";
   public static final String ESTIMATED_SECONDS_LEFT = "announced after 10 s, s";

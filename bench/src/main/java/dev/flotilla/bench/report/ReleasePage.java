@@ -66,7 +66,7 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         "The command was `bench/run %s`, at `%s`.%s",
         String.join(" ", part.arguments()), run.conditions().commit(), competitorVersions(run));
     // A failover has no throughput, so it is reported in a sentence instead of a table.
-    SampleTables.briefTables(text, run.with(Experiment.FAILOVER, List.of()));
+    SampleTables.briefTables(text, run.withSamplesReplaced(Experiment.FAILOVER, List.of()));
     failover(text, run);
   }
 

@@ -34,7 +34,7 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
       Map<String, String> versions) {}
 
   /** Returns a copy in which all samples of one experiment are replaced. */
-  public StoredRun with(Experiment experiment, List<Sample> measured) {
+  public StoredRun withSamplesReplaced(Experiment experiment, List<Sample> measured) {
     return new StoredRun(
         conditions,
         Stream.concat(

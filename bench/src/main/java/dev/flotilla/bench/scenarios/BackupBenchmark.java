@@ -39,7 +39,7 @@ public final class BackupBenchmark extends Benchmark {
   private static final int MAX_MEMORY_MIB = 512;
 
   // By default, 3 rounds of 20 seconds, after 45 seconds of warm-up.
-  @Mixin private Timing timing = new Timing(3, 20, 45);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 20, /* warmup= */ 45);
 
   @Option(names = "--keys", description = "Number of keys, at least 100.")
   private int keys = 3_000_000;
@@ -144,17 +144,25 @@ public final class BackupBenchmark extends Benchmark {
           importSeconds / (restore.seconds() - startSeconds),
           5);
     }
-    atMost(text, "peak memory of backup create, MiB", first.detail(BackupRun.PEAK), MAX_MEMORY_MIB);
+    atMost(
+        text,
+        "peak memory of backup create, MiB",
+        first.detail(BackupRun.PEAK_MEMORY_MIB),
+        MAX_MEMORY_MIB);
     atMost(
         text,
         "peak memory of backup run, MiB",
-        highest(withArchiving, BackupRun.PEAK),
+        highest(withArchiving, BackupRun.PEAK_MEMORY_MIB),
         MAX_MEMORY_MIB);
-    atMost(text, "peak memory of restore, MiB", restore.detail(BackupRun.PEAK), MAX_MEMORY_MIB);
+    atMost(
+        text,
+        "peak memory of restore, MiB",
+        restore.detail(BackupRun.PEAK_MEMORY_MIB),
+        MAX_MEMORY_MIB);
     atMost(
         text,
         "second backup / first, in bytes sent",
-        second.detail(BackupRun.SENT) / first.detail(BackupRun.SENT),
+        second.detail(BackupRun.SENT_MIB) / first.detail(BackupRun.SENT_MIB),
         0.2);
     Spread.ofRatios(withArchiving, withoutArchiving, Sample::perSecond)
         .ifPresent(ratio ->
@@ -163,7 +171,11 @@ public final class BackupBenchmark extends Benchmark {
     Spread.ofRatios(withArchiving, withoutArchiving, Sample::p99Millis)
         .ifPresent(
             ratio -> atMost(text, "p99 with backup run / without, median", ratio.median(), 1.5));
-    atMost(text, "greatest lag of the archive, s", highest(withArchiving, BackupRun.LAG), 10);
+    atMost(
+        text,
+        "greatest lag of the archive, s",
+        highest(withArchiving, BackupRun.ARCHIVE_LAG_SECONDS),
+        10);
     return text.toString();
   }
 

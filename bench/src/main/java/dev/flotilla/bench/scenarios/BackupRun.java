@@ -68,15 +68,15 @@ record BackupRun(
   static final String WITH_ARCHIVING = "with backup run";
 
   // The column headings of the samples' additional metrics.
-  static final String PEAK = "command's peak memory, MiB";
-  static final String SENT = "sent, MiB";
-  static final String LAG = "greatest lag, s";
+  static final String PEAK_MEMORY_MIB = "command's peak memory, MiB";
+  static final String SENT_MIB = "sent, MiB";
+  static final String ARCHIVE_LAG_SECONDS = "greatest lag, s";
 
   private static final String TIME = "time, s";
   private static final double MIB = 1 << 20;
   private static final double LEAD_IN_SECONDS = 3;
-  private static final Duration FAST_PERIOD = Duration.ofMillis(50);
-  private static final Duration SLOW_PERIOD = Duration.ofMillis(250);
+  private static final Duration FAST_SAMPLING_PERIOD = Duration.ofMillis(50);
+  private static final Duration SLOW_SAMPLING_PERIOD = Duration.ofMillis(250);
   private static final Duration COMMAND_TIMEOUT = Duration.ofHours(2);
 
   /**
@@ -97,7 +97,7 @@ record BackupRun(
     importLines(cluster, changed);
     measureCommand(cluster, SECOND_BACKUP, _ -> backUp(cluster, backups));
     compareWrites(cluster);
-    testbed.keepOnly(Set.of());
+    testbed.discardAllExcept(Set.of());
 
     Deployment restored =
         start(Experiment.COPIES, RESTORE, keys, "--groups=" + groups, "--restore=" + backups);
@@ -107,7 +107,7 @@ record BackupRun(
     if (!Files.readString(file("output")).strip().equals(expected)) {
       throw new IOException("the restored cluster has another " + key(last));
     }
-    testbed.keepOnly(Set.of());
+    testbed.discardAllExcept(Set.of());
     return backups;
   }
 
@@ -141,7 +141,7 @@ record BackupRun(
     Reading.Generator up =
         _ -> {
           long startNanos = System.nanoTime();
-          try (PeakGauge peak = new PeakGauge(SLOW_PERIOD, BackupRun::restorePeakBytes)) {
+          try (PeakGauge peak = new PeakGauge(SLOW_SAMPLING_PERIOD, BackupRun::restorePeakBytes)) {
             testbed.startFlotilla(options);
             return timed(operations, startNanos, peak);
           }
@@ -180,7 +180,7 @@ record BackupRun(
             "--output=json");
     JsonNode sent =
         JsonMapper.shared().readTree(Files.readString(file("output"))).findPath("sentBytes");
-    return reading.withDetail(SENT, sent.asLong() / MIB);
+    return reading.withDetail(SENT_MIB, sent.asLong() / MIB);
   }
 
   /**
@@ -193,7 +193,7 @@ record BackupRun(
     Process process =
         commands.startWithOutputFile(output, arguments[0], testbed.command(cluster, arguments));
     try (PeakGauge peak =
-        new PeakGauge(FAST_PERIOD, () -> ProcessUsage.of(process.pid()).peakBytes())) {
+        new PeakGauge(FAST_SAMPLING_PERIOD, () -> ProcessUsage.of(process.pid()).peakBytes())) {
       if (!process.waitFor(COMMAND_TIMEOUT) || process.exitValue() != 0) {
         throw new IOException("flotilla " + String.join(" ", arguments) + " has failed");
       }
@@ -203,12 +203,14 @@ record BackupRun(
 
   private static Reading timed(int operations, long startNanos, PeakGauge peakBytes) {
     Reading reading = Reading.of(operations, startNanos, 0);
-    return reading.withDetail(TIME, reading.seconds()).withDetail(PEAK, peakBytes.highest() / MIB);
+    return reading
+        .withDetail(TIME, reading.seconds())
+        .withDetail(PEAK_MEMORY_MIB, peakBytes.highest() / MIB);
   }
 
   private void compareWrites(Deployment cluster) throws IOException, InterruptedException {
     LoadClient client = testbed.startWriteClient(cluster, values.valueBytes());
-    LoadCase writes = new LoadCase(FlotillaDrivers.STREAM, Mix.SET, clients);
+    LoadCase writes = new LoadCase(FlotillaDrivers.NATIVE_GRPC, Mix.SET, clients);
     client.run(writes, timing.warmup, 1);
     Reading.Generator load =
         _ -> client.run(writes, LEAD_IN_SECONDS, timing.seconds).requireNoFailures();
@@ -242,13 +244,14 @@ record BackupRun(
           long startMillis = System.currentTimeMillis();
           try (PeakGauge lag =
               new PeakGauge(
-                  SLOW_PERIOD,
+                  SLOW_SAMPLING_PERIOD,
                   () ->
                       System.currentTimeMillis()
                           - archivedUntilMillis(backupDirectory).orElse(startMillis))) {
             return load.run(seconds)
-                .withDetail(LAG, lag.highest() / 1e3)
-                .withDetail(PEAK, ProcessUsage.of(service.process().pid()).peakBytes() / MIB);
+                .withDetail(ARCHIVE_LAG_SECONDS, lag.highest() / 1e3)
+                .withDetail(
+                    PEAK_MEMORY_MIB, ProcessUsage.of(service.process().pid()).peakBytes() / MIB);
           }
         };
     runTrial(round, new Candidate(WITH_ARCHIVING, cluster, instrumented));

@@ -45,7 +45,7 @@ public final class MonitoringBenchmark extends Benchmark {
   private static final double LEAD_IN_SECONDS = 3;
 
   // By default, 5 rounds of 15 seconds, after 60 seconds of warm-up.
-  @Mixin private Timing timing = new Timing(5, 15, 60);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 5, /* seconds= */ 15, /* warmup= */ 60);
 
   @Option(
       names = "--clients",
@@ -87,12 +87,12 @@ public final class MonitoringBenchmark extends Benchmark {
     // Resolve the browser to an absolute path, because it is started in a different working
     // directory. "dash" is the package to suggest if sh is missing.
     String program =
-        Loopback.firstLine(
+        Loopback.firstOutputLine(
             "dash", "sh", "-c", "p=$(command -v \"$0\") && realpath -qes \"$p\"", browser);
     Deployment cluster = testbed.startFlotilla();
     LoadClient client = testbed.startWriteClient(cluster, Scale.VALUE_BYTES);
-    LoadCase httpWrites = new LoadCase(FlotillaDrivers.FORM, Mix.SET, clients);
-    LoadCase streamWrites = new LoadCase(FlotillaDrivers.STREAM, Mix.SET, clients);
+    LoadCase httpWrites = new LoadCase(FlotillaDrivers.HTTP_FORM, Mix.SET, clients);
+    LoadCase streamWrites = new LoadCase(FlotillaDrivers.NATIVE_GRPC, Mix.SET, clients);
     client.run(httpWrites, timing.warmup, 1);
     client.run(streamWrites, timing.warmup, 1);
     for (Experiment experiment : List.of(Experiment.WATCHED_FORMS, Experiment.WATCHED_STREAM)) {

@@ -44,7 +44,7 @@ public final class ScaleBenchmark extends Benchmark {
   private static final int MIN_SHARE = 5;
 
   // By default, 3 rounds of 20 seconds, and a base warm-up of 45 seconds.
-  @Mixin private Timing timing = new Timing(3, 20, 45);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 20, /* warmup= */ 45);
 
   @Option(
       names = "--groups",
@@ -96,7 +96,7 @@ public final class ScaleBenchmark extends Benchmark {
       throws IOException, InterruptedException {
     Deployment cluster = testbed.startFlotilla("--groups=" + count);
     LoadClient client = testbed.startWriteClient(cluster, Scale.VALUE_BYTES);
-    LoadCase writes = new LoadCase(FlotillaDrivers.STREAM, Mix.SET, clients * count);
+    LoadCase writes = new LoadCase(FlotillaDrivers.NATIVE_GRPC, Mix.SET, clients * count);
     // The warm-up grows with the number of groups, because all nodes share the same cores.
     client.run(writes, timing.warmup * count, 1);
     for (JsonNode node : cluster.processList().path("nodes")) {
@@ -110,6 +110,6 @@ public final class ScaleBenchmark extends Benchmark {
             _ -> client.run(writes, timing.warmup / 2, timing.seconds).requireNoFailures());
     runner.add(
         List.of(runner.runTrial(Experiment.SCALING, round, timing.wholeSeconds(), candidate)));
-    testbed.keepOnly(Set.of());
+    testbed.discardAllExcept(Set.of());
   }
 }

@@ -38,12 +38,13 @@ import picocli.CommandLine.Option;
       "Runs three groups on nine nodes in separate processes, and the balancer. Latency is measured from each request's scheduled time."
     })
 public final class TransferBenchmark extends Benchmark {
-  private static final LoadCase WRITES = new LoadCase(FlotillaDrivers.FORM, Mix.SET, Scale.CLIENTS);
+  private static final LoadCase WRITES =
+      new LoadCase(FlotillaDrivers.HTTP_FORM, Mix.SET, Scale.CLIENTS);
   private static final double LEAD_IN_SECONDS = 2;
   private static final Pattern DONE = Pattern.compile("\"done\" *: *true");
 
   // By default, 3 rounds of 60 seconds, after 60 seconds of warm-up.
-  @Mixin private Timing timing = new Timing(3, 60, 60);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 60, /* warmup= */ 60);
 
   @Option(names = "--rate", description = "SETs per second, sent as form posts.")
   private double rate = 500;

@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
  * @param variables the environment variables of all processes
  */
 public record FlotillaStarter(int portOffset, List<String> options, Map<String, String> variables)
-    implements Starter {
+    implements ServerStarter {
 
   /** The name of the cluster's data directory within the processes' working directory. */
   public static final String DATA = "data";
@@ -48,7 +48,7 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
   @Override
   public String version(BenchEnvironment environment) throws IOException, InterruptedException {
     // The first argument is the package to suggest if the program is missing.
-    return Loopback.firstLine(
+    return Loopback.firstOutputLine(
         "git", "git", "-C", environment.checkout().toString(), "describe", "--always");
   }
 
@@ -84,7 +84,7 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
    * that restores them.
    */
   @Override
-  public Recovery beforePause(Servers servers) {
+  public ResumeAction beforePause(Servers servers) {
     return GroupLeaders.of(servers.addresses().subList(1, servers.addresses().size()))::restore;
   }
 

@@ -42,7 +42,7 @@ public final class Loopback {
    *
    * @param debianPackage the package to suggest if the program is not installed
    */
-  public static String firstLine(String debianPackage, String... command)
+  public static String firstOutputLine(String debianPackage, String... command)
       throws IOException, InterruptedException {
     Process process;
     try {

@@ -31,7 +31,8 @@ public final class Machine {
   public static String commit(Path root) throws IOException, InterruptedException {
     // The first argument is the package to suggest if the program is missing.
     String commit =
-        Loopback.firstLine("git", "git", "-C", root.toString(), "rev-parse", "--short=8", "HEAD");
+        Loopback.firstOutputLine(
+            "git", "git", "-C", root.toString(), "rev-parse", "--short=8", "HEAD");
     if (!commit.matches("[0-9a-f]+")) {
       throw new IOException("results name their commit, and git says: " + commit);
     }
@@ -51,7 +52,7 @@ public final class Machine {
    */
   public static boolean codeMatchesCommit(Path root, String commit)
       throws IOException, InterruptedException {
-    return Loopback.firstLine(
+    return Loopback.firstOutputLine(
             "git",
             "git",
             "-C",

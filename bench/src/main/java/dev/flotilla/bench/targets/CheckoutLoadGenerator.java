@@ -34,7 +34,7 @@ record CheckoutLoadGenerator(
   }
 
   Reading.Generator trial(Mix mix) {
-    return seconds -> run(mix, "--no-load", scale.seconds(LEAD_IN_SECONDS), seconds);
+    return seconds -> run(mix, "--no-load", scale.shortenIfQuick(LEAD_IN_SECONDS), seconds);
   }
 
   private Reading run(Mix mix, String preloadOption, int leadInSeconds, int seconds)
@@ -49,7 +49,7 @@ record CheckoutLoadGenerator(
             preloadOption,
             "--clients=" + Scale.CLIENTS,
             "--threads=1",
-            "--keys=" + scale.count(Scale.KEYS),
+            "--keys=" + scale.reduceIfQuick(Scale.KEYS),
             "--value-bytes=" + Scale.VALUE_BYTES,
             "--warmup=" + leadInSeconds,
             "--seconds=" + seconds,

@@ -23,15 +23,15 @@ record CostPart(Testbed testbed, TrialRunner runner, Scale scale) {
 
   void measureCpuCost() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
-    int keys = scale.count(Scale.KEYS);
+    int keys = scale.reduceIfQuick(Scale.KEYS);
     BulkLoader.overHttp(cluster.address(), new BulkKeys(Scale.VALUE_BYTES)).load(0, keys);
     Wrk forms = new Wrk(cluster.processes, cluster.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
     // Warm up the reads between two write phases, because reads make the JVMs recompile shared
     // code. Each warm-up has a name, under which it runs once per cluster, and a length in seconds.
     // Checked reads verify their responses.
     runner.warmUp(cluster, "the first writes", 8, forms::writes);
-    runner.warmUp(cluster, EtcdParts.HTTP_READS, 12, forms::checkedReads);
-    runner.warmUp(cluster, EtcdParts.HTTP_WRITES, 36, forms::writes);
+    runner.warmUp(cluster, EtcdParts.HTTP_READS_WARM_UP, 12, forms::checkedReads);
+    runner.warmUp(cluster, EtcdParts.HTTP_WRITES_WARM_UP, 36, forms::writes);
     runner.warmUp(cluster, "checked reads", 4, forms::checkedReads);
     measure(Experiment.GET_COST, new Candidate(Subject.FLOTILLA, cluster, forms::reads));
     measure(Experiment.SET_COST, new Candidate(Subject.FLOTILLA, cluster, forms::writes));

@@ -40,8 +40,8 @@ record DataParts(Testbed testbed, TrialRunner runner, Scale scale) {
     Deployment small = preloadedCluster(Kind.FLOTILLA, SMALL_KEYS);
     Wrk toLarge = formLoad(large, LARGE_KEYS);
     Wrk toSmall = formLoad(small, SMALL_KEYS);
-    runner.warmUp(large, EtcdParts.HTTP_WRITES, 45, toLarge::writes);
-    runner.warmUp(small, EtcdParts.HTTP_WRITES, 50, toSmall::writes);
+    runner.warmUp(large, EtcdParts.HTTP_WRITES_WARM_UP, 45, toLarge::writes);
+    runner.warmUp(small, EtcdParts.HTTP_WRITES_WARM_UP, 50, toSmall::writes);
     // RocksDB compacts level 0 about every 700,000 writes, and a trial should include several
     // compactions. The large data set gets longer trials, because it is slower and its compactions
     // cost more.
@@ -51,8 +51,8 @@ record DataParts(Testbed testbed, TrialRunner runner, Scale scale) {
         List.of(
             new Candidate(Subject.SMALL_DATA, small, toSmall::writes),
             new Candidate(Subject.LARGE_DATA, large, seconds -> toLarge.writes(3 * seconds))));
-    runner.warmUp(small, EtcdParts.HTTP_READS, 15, toSmall::checkedReads);
-    runner.warmUp(large, EtcdParts.HTTP_READS, 15, toLarge::checkedReads);
+    runner.warmUp(small, EtcdParts.HTTP_READS_WARM_UP, 15, toSmall::checkedReads);
+    runner.warmUp(large, EtcdParts.HTTP_READS_WARM_UP, 15, toLarge::checkedReads);
     runner.measure(
         Experiment.SIZE_READS,
         4,
@@ -65,9 +65,9 @@ record DataParts(Testbed testbed, TrialRunner runner, Scale scale) {
     Deployment large = preloadedCluster(Kind.LARGE_DATA, LARGE_KEYS);
     Deployment small = preloadedCluster(Kind.FLOTILLA, SMALL_KEYS);
     Wrk singles = formLoad(small, Scale.KEYS);
-    runner.warmUp(small, EtcdParts.HTTP_WRITES, 50, singles::writes);
-    AtomicInteger next = new AtomicInteger(scale.count(LARGE_KEYS));
-    int keys = scale.count(KEYS_PER_TRIAL);
+    runner.warmUp(small, EtcdParts.HTTP_WRITES_WARM_UP, 50, singles::writes);
+    AtomicInteger next = new AtomicInteger(scale.reduceIfQuick(LARGE_KEYS));
+    int keys = scale.reduceIfQuick(KEYS_PER_TRIAL);
     try (FlotillaClient client = FlotillaClient.connect(large.servers.addresses().get(1))) {
       BulkLoader overHttp = BulkLoader.overHttp(large.address(), KEYS);
       BulkLoader overClient = BulkLoader.overClient(client, KEYS);
@@ -93,13 +93,17 @@ record DataParts(Testbed testbed, TrialRunner runner, Scale scale) {
         cluster,
         "loading",
         0,
-        _ -> load(BulkLoader.overHttp(cluster.address(), KEYS), 0, scale.count(keys)));
+        _ -> load(BulkLoader.overHttp(cluster.address(), KEYS), 0, scale.reduceIfQuick(keys)));
     return cluster;
   }
 
   private Wrk formLoad(Deployment cluster, int keys) {
     return new Wrk(
-        cluster.processes, cluster.address(), Wrk.FORM, scale.count(keys), KEYS.valueBytes());
+        cluster.processes,
+        cluster.address(),
+        Wrk.FORM,
+        scale.reduceIfQuick(keys),
+        KEYS.valueBytes());
   }
 
   private static Reading load(BulkLoader loader, int first, int keys)

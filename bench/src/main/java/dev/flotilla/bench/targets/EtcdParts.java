@@ -35,10 +35,10 @@ import java.util.stream.Stream;
 record EtcdParts(
     Testbed testbed, TrialRunner turns, JavaClients clients, Scale scale, String kubeApiServer) {
   // The names of warm-ups that several parts share. Each runs only once per cluster.
-  static final String HTTP_WRITES = "HTTP writes";
-  static final String HTTP_READS = "HTTP reads";
+  static final String HTTP_WRITES_WARM_UP = "HTTP writes";
+  static final String HTTP_READS_WARM_UP = "HTTP reads";
 
-  private static final int CREATES = 2_000;
+  private static final int CONFIG_MAPS_PER_TRIAL = 2_000;
   private static final ByteString KEY = ByteString.copyFromUtf8("bench");
   private static final PutRequest PUT =
       PutRequest.newBuilder()
@@ -50,13 +50,14 @@ record EtcdParts(
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
     Deployment etcd = testbed.get(Kind.ETCD);
     turns.warmUp(
-        flotilla, "all keys", 1, clients.load(Kind.FLOTILLA, FlotillaDrivers.STREAM, Mix.SET));
-    turns.warmUp(etcd, "all keys", 1, clients.load(Kind.ETCD, EtcdDrivers.SHARED, Mix.SET));
-    int keys = scale.count(Scale.KEYS);
+        flotilla, "all keys", 1, clients.load(Kind.FLOTILLA, FlotillaDrivers.NATIVE_GRPC, Mix.SET));
+    turns.warmUp(
+        etcd, "all keys", 1, clients.load(Kind.ETCD, EtcdDrivers.GRPC_SHARED_CHANNEL, Mix.SET));
+    int keys = scale.reduceIfQuick(Scale.KEYS);
     Wrk forms = new Wrk(flotilla.processes, flotilla.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
     Wrk json = new Wrk(etcd.processes, etcd.etcdLeader(), Wrk.JSON, keys, Scale.VALUE_BYTES);
 
-    turns.warmUp(flotilla, HTTP_WRITES, 90, forms::writes);
+    turns.warmUp(flotilla, HTTP_WRITES_WARM_UP, 90, forms::writes);
     turns.warmUp(flotilla, "smaller values", 3, forms::writes);
     List<Sample> writes =
         turns.measure(
@@ -65,7 +66,7 @@ record EtcdParts(
             List.of(
                 new Candidate(Subject.FLOTILLA, flotilla, forms::writes),
                 new Candidate(Subject.ETCD, etcd, json::writes)));
-    turns.warmUp(flotilla, HTTP_READS, 15, forms::checkedReads);
+    turns.warmUp(flotilla, HTTP_READS_WARM_UP, 15, forms::checkedReads);
     turns.warmUp(flotilla, "checked reads", 2, forms::checkedReads);
     turns.warmUp(etcd, "checked reads", 1, json::checkedReads);
     turns.measure(
@@ -84,7 +85,10 @@ record EtcdParts(
     double halfEtcdRate = rates[rates.length / 2] / 2;
     // Warm up at the full rate, so that the load generator's own code is JIT-compiled.
     turns.warmUp(
-        flotilla, "the form driver", 4, clients.load(Kind.FLOTILLA, FlotillaDrivers.FORM, Mix.SET));
+        flotilla,
+        "the form driver",
+        4,
+        clients.load(Kind.FLOTILLA, FlotillaDrivers.HTTP_FORM, Mix.SET));
     turns.warmUp(etcd, "the JSON driver", 4, clients.load(Kind.ETCD, EtcdDrivers.JSON, Mix.SET));
     turns.measure(
         Experiment.OPEN_LOOP,
@@ -93,7 +97,7 @@ record EtcdParts(
             new Candidate(
                 Subject.FLOTILLA,
                 flotilla,
-                openLoop(Kind.FLOTILLA, FlotillaDrivers.FORM, halfEtcdRate)),
+                openLoop(Kind.FLOTILLA, FlotillaDrivers.HTTP_FORM, halfEtcdRate)),
             new Candidate(
                 Subject.ETCD, etcd, openLoop(Kind.ETCD, EtcdDrivers.JSON, halfEtcdRate))));
   }
@@ -119,7 +123,7 @@ record EtcdParts(
 
   private void warmUpPuts() throws IOException, InterruptedException {
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
-    int seconds = flotilla.completedWarmUps.contains(HTTP_WRITES) ? 30 : 90;
+    int seconds = flotilla.completedWarmUps.contains(HTTP_WRITES_WARM_UP) ? 30 : 90;
     turns.warmUp(
         flotilla,
         "puts",
@@ -168,8 +172,13 @@ record EtcdParts(
     Deployment server =
         testbed.start(kind, new KubernetesStarter(kubeApiServer, address, kind.portOffset));
     H2load creates = KubernetesStarter.configMapLoad(server);
-    turns.warmUp(server, "creates", 0, _ -> creates.forRequests(scale.count(3 * CREATES)));
+    turns.warmUp(
+        server,
+        "creates",
+        0,
+        _ -> creates.forRequests(scale.reduceIfQuick(3 * CONFIG_MAPS_PER_TRIAL)));
     List<Long> pids = Stream.concat(store.pids().stream(), server.pids().stream()).toList();
-    return new Candidate(subject, "", pids, _ -> creates.forRequests(scale.count(CREATES)));
+    return new Candidate(
+        subject, "", pids, _ -> creates.forRequests(scale.reduceIfQuick(CONFIG_MAPS_PER_TRIAL)));
   }
 }

@@ -6,7 +6,7 @@ import dev.flotilla.bench.client.LoadClient;
 import dev.flotilla.bench.client.LocalLoadClient;
 import dev.flotilla.bench.client.Reading;
 import dev.flotilla.bench.load.Mix;
-import dev.flotilla.bench.server.PlainServers;
+import dev.flotilla.bench.server.CompetitorServers;
 import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import dev.flotilla.bench.testbed.Testbed;
@@ -48,14 +48,14 @@ record JavaClients(Testbed testbed, Scale scale) {
 
   private LoadClient client(Kind kind) throws IOException, InterruptedException {
     Deployment system = testbed.get(kind);
-    int keys = scale.count(Scale.KEYS);
+    int keys = scale.reduceIfQuick(Scale.KEYS);
     if (system.client == null) {
       system.client =
           switch (kind) {
             case RHEAKV ->
                 testbed.startClient(
                     system,
-                    PlainServers.Java.RHEAKV.clientClassPath(testbed.environment),
+                    CompetitorServers.Java.RHEAKV.clientClassPath(testbed.environment),
                     system.clientConfig(RHEAKV_DRIVERS, keys));
             case ETCD -> LocalLoadClient.of(system.clientConfig(EtcdDrivers.class.getName(), keys));
             default ->

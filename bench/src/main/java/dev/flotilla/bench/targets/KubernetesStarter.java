@@ -4,7 +4,7 @@ import dev.flotilla.bench.server.Await;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Loopback;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.testbed.Deployment;
 import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
@@ -23,7 +23,7 @@ import java.util.UUID;
  *
  * @param store the host:port of the etcd-compatible store
  */
-record KubernetesStarter(String program, String store, int portOffset) implements Starter {
+record KubernetesStarter(String program, String store, int portOffset) implements ServerStarter {
   private static final String TOKEN = UUID.randomUUID().toString();
   private static final String NAMESPACE = "/api/v1/namespaces/default";
   private static final Duration START_TIMEOUT = Duration.ofSeconds(90);
@@ -34,7 +34,7 @@ record KubernetesStarter(String program, String store, int portOffset) implement
     if (!Files.isExecutable(Path.of(program))) {
       throw new IOException("there is no kube-apiserver; name it in KUBE_APISERVER");
     }
-    return Loopback.firstLine("kube-apiserver", program, "--version")
+    return Loopback.firstOutputLine("kube-apiserver", program, "--version")
         .replaceAll("^\\D*([0-9.]+).*", "$1");
   }
 

@@ -119,7 +119,7 @@ public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
                   round,
                   10,
                   new Candidate(subject, cluster, wrk::writes)));
-          testbed.keepOnly(Set.of());
+          testbed.discardAllExcept(Set.of());
         });
     turns.store(Experiment.FIRST_SECONDS, samples);
   }

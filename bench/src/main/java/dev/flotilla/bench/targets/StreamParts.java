@@ -1,6 +1,6 @@
 package dev.flotilla.bench.targets;
 
-import static dev.flotilla.bench.client.FlotillaDrivers.STREAM;
+import static dev.flotilla.bench.client.FlotillaDrivers.NATIVE_GRPC;
 
 import dev.flotilla.bench.client.EtcdDrivers;
 import dev.flotilla.bench.client.FlotillaDrivers;
@@ -38,16 +38,21 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
 
   private static final List<Competitor> COMPETITORS =
       List.of(
-          new Competitor(Subject.FLOTILLA, Kind.FLOTILLA, STREAM, FlotillaDrivers.STREAM_SEPARATE),
-          new Competitor(Subject.ETCD, Kind.ETCD, EtcdDrivers.SHARED, EtcdDrivers.SEPARATE),
+          new Competitor(
+              Subject.FLOTILLA, Kind.FLOTILLA, NATIVE_GRPC, FlotillaDrivers.NATIVE_GRPC_SEPARATE),
+          new Competitor(
+              Subject.ETCD,
+              Kind.ETCD,
+              EtcdDrivers.GRPC_SHARED_CHANNEL,
+              EtcdDrivers.GRPC_SEPARATE_CHANNELS),
           new Competitor(Subject.RHEAKV, Kind.RHEAKV, "batched", "separate"));
 
   void measureManyGroups() throws IOException, InterruptedException {
     warmUpFlotilla(Mix.SET);
-    warmUp(Kind.MANY_GROUPS, STREAM, Mix.SET, 50);
+    warmUp(Kind.MANY_GROUPS, NATIVE_GRPC, Mix.SET, 50);
     Deployment cluster = testbed.get(Kind.MANY_GROUPS);
-    Candidate one = candidate(Subject.ONE_GROUP, Kind.FLOTILLA, STREAM, Mix.SET);
-    Candidate many = candidate(Subject.MANY_GROUPS, Kind.MANY_GROUPS, STREAM, Mix.SET);
+    Candidate one = candidate(Subject.ONE_GROUP, Kind.FLOTILLA, NATIVE_GRPC, Mix.SET);
+    Candidate many = candidate(Subject.MANY_GROUPS, Kind.MANY_GROUPS, NATIVE_GRPC, Mix.SET);
     List<Sample> samples = new ArrayList<>();
     // Pause the cluster between its trials, because the heartbeats of so many groups would slow the
     // other clusters down.
@@ -58,7 +63,8 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
           boolean isMany = candidate.subject() == Subject.MANY_GROUPS;
           if (isMany) {
             cluster.resume();
-            many.generator().run(scale.seconds(2)); // Let the client discover the new leaders.
+            many.generator()
+                .run(scale.shortenIfQuick(2)); // Let the client discover the new leaders.
           }
           samples.add(runner.runTrial(Experiment.GROUP_WRITES, round, 4, candidate));
           if (isMany) {
@@ -78,7 +84,7 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
         new CheckoutLoadGenerator(testbed.environmentFor(Kind.BASELINE), "--door", baseline, scale);
     for (Mix mix : List.of(Mix.SET, Mix.GET)) {
       int seconds = mix == Mix.SET ? 45 : 6;
-      boolean isWarm = current.completedWarmUps.contains(EtcdParts.HTTP_WRITES);
+      boolean isWarm = current.completedWarmUps.contains(EtcdParts.HTTP_WRITES_WARM_UP);
       runner.warmUp(
           current, "flotilla bench " + mix.label(), isWarm ? 2 : seconds, currentLoad.warmUp(mix));
       runner.warmUp(baseline, "flotilla bench " + mix.label(), seconds, baselineLoad.warmUp(mix));
@@ -99,9 +105,9 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
     warmUp(Kind.RHEAKV, "batched", Mix.GET, 12);
     warmUp(Kind.RHEAKV, "separate", Mix.GET, 5);
     // The etcd servers need no warm-up, but their Java client does.
-    warmUp(Kind.ETCD, EtcdDrivers.SHARED, Mix.SET, 4);
-    warmUp(Kind.ETCD, EtcdDrivers.SEPARATE, Mix.GET, 4);
-    warmUp(Kind.FLOTILLA, FlotillaDrivers.STREAM_SEPARATE, Mix.SET, 4);
+    warmUp(Kind.ETCD, EtcdDrivers.GRPC_SHARED_CHANNEL, Mix.SET, 4);
+    warmUp(Kind.ETCD, EtcdDrivers.GRPC_SEPARATE_CHANNELS, Mix.GET, 4);
+    warmUp(Kind.FLOTILLA, FlotillaDrivers.NATIVE_GRPC_SEPARATE, Mix.SET, 4);
     compare(Experiment.SHARED_WRITES, true, Mix.SET);
     compare(Experiment.SHARED_READS, true, Mix.GET);
     compare(Experiment.SEPARATE_WRITES, false, Mix.SET);
@@ -135,8 +141,9 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
    * cold, so a short warm-up suffices.
    */
   private void warmUpFlotilla(Mix mix) throws IOException, InterruptedException {
-    boolean isWarm = testbed.get(Kind.FLOTILLA).completedWarmUps.contains(EtcdParts.HTTP_WRITES);
-    warmUp(Kind.FLOTILLA, STREAM, mix, mix == Mix.GET || isWarm ? 12 : 55);
+    boolean isWarm =
+        testbed.get(Kind.FLOTILLA).completedWarmUps.contains(EtcdParts.HTTP_WRITES_WARM_UP);
+    warmUp(Kind.FLOTILLA, NATIVE_GRPC, mix, mix == Mix.GET || isWarm ? 12 : 55);
   }
 
   private void warmUp(Kind kind, String clientType, Mix mix, int seconds)

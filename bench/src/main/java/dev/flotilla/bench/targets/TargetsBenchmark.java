@@ -2,8 +2,8 @@ package dev.flotilla.bench.targets;
 
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.report.TargetsPage;
-import dev.flotilla.bench.server.PlainServers;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.CompetitorServers;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
@@ -132,7 +132,7 @@ public final class TargetsBenchmark extends Benchmark {
 
   private void run(Part part, Testbed testbed, TrialRunner runner, Scale scale)
       throws IOException, InterruptedException {
-    testbed.keepOnly(part.reusedSystems());
+    testbed.discardAllExcept(part.reusedSystems());
     JavaClients clients = new JavaClients(testbed, scale);
     DataParts data = new DataParts(testbed, runner, scale);
     StreamParts stream = new StreamParts(testbed, runner, clients, scale);
@@ -154,13 +154,13 @@ public final class TargetsBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> comparedSystems() {
-    Map<String, Starter> programs = new TreeMap<>();
+  protected Map<String, ServerStarter> comparedSystems() {
+    Map<String, ServerStarter> programs = new TreeMap<>();
     if (!only.equals(List.of(Part.COST))) {
-      programs.put("etcd", new PlainServers.Etcd());
+      programs.put("etcd", new CompetitorServers.Etcd());
     }
     if (isChosen(Part.RIVALS)) {
-      programs.put("RheaKV", PlainServers.Java.RHEAKV);
+      programs.put("RheaKV", CompetitorServers.Java.RHEAKV);
     }
     if (isChosen(Part.KUBERNETES)) {
       // Only the version is queried, so the starter needs no store address or port offset.

@@ -5,7 +5,7 @@ import dev.flotilla.bench.report.SampleTables;
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Machine;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.text.Sizes;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -140,7 +140,7 @@ public abstract class Benchmark implements Callable<Integer> {
   /** Returns a build's initial results, which describe the environment and have no samples yet. */
   protected StoredRun initialResults(Testbed testbed) throws IOException, InterruptedException {
     Map<String, String> versions = new TreeMap<>();
-    for (Map.Entry<String, Starter> program : comparedSystems().entrySet()) {
+    for (Map.Entry<String, ServerStarter> program : comparedSystems().entrySet()) {
       try {
         versions.put(program.getKey(), program.getValue().version(testbed.environment));
       } catch (IOException e) {
@@ -159,7 +159,7 @@ public abstract class Benchmark implements Callable<Integer> {
   }
 
   /** Returns the other systems whose versions are recorded in the results, by name. */
-  protected Map<String, Starter> comparedSystems() {
+  protected Map<String, ServerStarter> comparedSystems() {
     return Map.of();
   }
 

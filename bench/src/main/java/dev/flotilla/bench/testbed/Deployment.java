@@ -7,7 +7,7 @@ import dev.flotilla.bench.server.Await;
 import dev.flotilla.bench.server.FlotillaStarter;
 import dev.flotilla.bench.server.LocalHttp;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -27,7 +27,7 @@ public final class Deployment {
   private static final Duration ELECTION_TIMEOUT = Duration.ofMinutes(1);
 
   public final Processes processes;
-  public final Starter.Servers servers;
+  public final ServerStarter.Servers servers;
 
   /** The names of the data loads and warm-ups that have already run on these servers. */
   public final Set<String> completedWarmUps = new HashSet<>();
@@ -35,13 +35,14 @@ public final class Deployment {
   /** The shared load generator, or null until its first user creates it. */
   public @Nullable LoadClient client;
 
-  private final Starter starter;
+  private final ServerStarter starter;
   private final RunLog log;
-  private Starter.Recovery recovery = () -> true;
+  private ServerStarter.ResumeAction recovery = () -> true;
   private boolean paused;
   private boolean recentlyPaused;
 
-  Deployment(Processes processes, Starter starter, Starter.Servers servers, RunLog log) {
+  Deployment(
+      Processes processes, ServerStarter starter, ServerStarter.Servers servers, RunLog log) {
     this.processes = processes;
     this.starter = starter;
     this.servers = servers;

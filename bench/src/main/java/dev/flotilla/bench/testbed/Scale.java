@@ -16,11 +16,11 @@ public record Scale(int rounds, boolean quick) {
 
   private static final int QUICK_DIVISOR = 50;
 
-  public int seconds(int full) {
+  public int shortenIfQuick(int full) {
     return quick ? 2 : full;
   }
 
-  public int count(int full) {
+  public int reduceIfQuick(int full) {
     return quick ? Math.ceilDiv(full, QUICK_DIVISOR) : full;
   }
 }

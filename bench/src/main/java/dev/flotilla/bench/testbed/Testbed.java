@@ -4,11 +4,11 @@ import dev.flotilla.bench.client.FlotillaDrivers;
 import dev.flotilla.bench.client.LoadClient;
 import dev.flotilla.bench.client.LocalLoadClient;
 import dev.flotilla.bench.server.BenchEnvironment;
+import dev.flotilla.bench.server.CompetitorServers;
 import dev.flotilla.bench.server.ControlGroups;
 import dev.flotilla.bench.server.FlotillaStarter;
-import dev.flotilla.bench.server.PlainServers;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -87,12 +87,12 @@ public final class Testbed implements AutoCloseable {
     return existing == null ? start(kind, starter(kind)) : existing;
   }
 
-  private Starter starter(Kind kind) {
+  private ServerStarter starter(Kind kind) {
     return switch (kind) {
       case FLOTILLA, LARGE_DATA, BASELINE -> flotilla(kind, "--groups=1");
       case MANY_GROUPS -> flotilla(kind, "--groups=128", "--nodes=3");
-      case ETCD -> new PlainServers.Etcd();
-      case RHEAKV -> PlainServers.Java.RHEAKV;
+      case ETCD -> new CompetitorServers.Etcd();
+      case RHEAKV -> CompetitorServers.Java.RHEAKV;
       case MONGODB,
           VALKEY,
           KVROCKS,
@@ -105,7 +105,7 @@ public final class Testbed implements AutoCloseable {
     };
   }
 
-  private Starter flotilla(Kind kind, String... options) {
+  private ServerStarter flotilla(Kind kind, String... options) {
     return new FlotillaStarter(kind.portOffset, List.of(options), serverVariables());
   }
 
@@ -133,7 +133,8 @@ public final class Testbed implements AutoCloseable {
     return Map.of("FLOTILLA_MEMORY", memoryMib + "MiB");
   }
 
-  public Deployment start(Kind kind, Starter starter) throws IOException, InterruptedException {
+  public Deployment start(Kind kind, ServerStarter starter)
+      throws IOException, InterruptedException {
     log.print("starting %s", RunLog.label(kind));
     Processes processes = newProcesses(RunLog.label(kind));
     try {
@@ -164,7 +165,7 @@ public final class Testbed implements AutoCloseable {
    * Starts a load generator process that only writes to Flotilla, and therefore preloads no keys.
    */
   public LoadClient startWriteClient(Deployment flotilla, int valueBytes) throws IOException {
-    Starter.Servers servers = flotilla.servers;
+    ServerStarter.Servers servers = flotilla.servers;
     String drivers = FlotillaDrivers.class.getName();
     LocalLoadClient.Config config =
         new LocalLoadClient.Config(
@@ -185,7 +186,7 @@ public final class Testbed implements AutoCloseable {
   }
 
   /** Kills every system that is not listed or has lost a process, and deletes its data. */
-  public void keepOnly(Set<Kind> wanted) throws IOException {
+  public void discardAllExcept(Set<Kind> wanted) throws IOException {
     for (Map.Entry<Kind, Deployment> each : List.copyOf(running.entrySet()).reversed()) {
       if (!wanted.contains(each.getKey()) || !each.getValue().allProcessesAlive()) {
         discard(each.getValue().processes);

@@ -95,7 +95,8 @@ public final class TrialRunner {
       throws IOException, InterruptedException {
     if (!deployment.completedWarmUps.contains(name)) {
       WarmUp.Result result =
-          WarmUp.of(Path.of("/proc"), deployment.pids()).run(scale.seconds(seconds), generator);
+          WarmUp.of(Path.of("/proc"), deployment.pids())
+              .run(scale.shortenIfQuick(seconds), generator);
       log.print(
           "warmed up by %s for %.0f s, %,.0f a second, compilers at %.0f %% of a core",
           name, result.seconds(), result.perSecond(), 100 * result.compilerCores());
@@ -131,7 +132,7 @@ public final class TrialRunner {
     runRoundRobin(
         candidates,
         (round, candidate) -> {
-          long storageNanos = storageNanos(candidate);
+          long storageNanos = storageCpuNanos(candidate);
           long deferredNanos =
               storageNanos - storageNanosAfterRun.getOrDefault(candidate, storageNanos);
           ProcessUsage before = usageWithoutJit(candidate);
@@ -143,7 +144,7 @@ public final class TrialRunner {
           // Only the CPU time is adjusted, not the written bytes or the peak memory.
           ProcessUsage after =
               usageWithoutJit(candidate).plus(new ProcessUsage(deferredNanos, 0, 0));
-          storageNanosAfterRun.put(candidate, storageNanos(candidate));
+          storageNanosAfterRun.put(candidate, storageCpuNanos(candidate));
           add(
               List.of(
                   sample(
@@ -161,7 +162,7 @@ public final class TrialRunner {
    * Returns the CPU time of the background storage threads of RocksDB and of Flotilla's state
    * machines.
    */
-  private static long storageNanos(Candidate candidate) {
+  private static long storageCpuNanos(Candidate candidate) {
     return ThreadCpu.nanos(Path.of("/proc"), candidate.pids(), "rocksdb:", "state-");
   }
 
@@ -296,8 +297,8 @@ public final class TrialRunner {
     ProcessUsage othersBefore = ProcessUsage.of(others);
     ProcessUsage before = ProcessUsage.of(candidate.pids());
     long startNanos = System.nanoTime();
-    Reading reading = candidate.generator().run(scale.seconds(seconds));
-    double idleCores =
+    Reading reading = candidate.generator().run(scale.shortenIfQuick(seconds));
+    double otherSystemsCores =
         (double) ProcessUsage.of(others).since(othersBefore).cpuNanos()
             / (System.nanoTime() - startNanos);
     if (reading.perSecond() <= 0) {
@@ -306,10 +307,16 @@ public final class TrialRunner {
     }
     ProcessUsage.awaitQuiet(
         () -> ProcessUsage.of(candidate.pids()),
-        Duration.ofMillis((long) QUIET_MILLIS_PER_SECOND * scale.seconds(seconds)));
+        Duration.ofMillis((long) QUIET_MILLIS_PER_SECOND * scale.shortenIfQuick(seconds)));
     ProcessUsage used = ProcessUsage.of(candidate.pids()).since(before);
     return sample(
-        experiment, round, candidate.subject(), candidate.variant(), reading, used, idleCores);
+        experiment,
+        round,
+        candidate.subject(),
+        candidate.variant(),
+        reading,
+        used,
+        otherSystemsCores);
   }
 
   /** Stores a result that the caller has measured, without the servers' resource usage. */
@@ -326,7 +333,7 @@ public final class TrialRunner {
       String variant,
       Reading reading,
       ProcessUsage used,
-      double idleCores) {
+      double otherSystemsCores) {
     // The resource usage includes the lead-in (the unmeasured load at the start of a run), so its
     // operations count too.
     double operations =
@@ -343,7 +350,7 @@ public final class TrialRunner {
             reading.failures(),
             rounded(used.cpuNanos() / 1e3 / operations),
             rounded(used.writtenBytes() / operations),
-            rounded(Math.max(0, idleCores)),
+            rounded(Math.max(0, otherSystemsCores)),
             variant,
             reading.details());
     log.print(
@@ -364,7 +371,7 @@ public final class TrialRunner {
 
   /** Replaces all stored samples of an experiment. */
   public void store(Experiment experiment, List<Sample> samples) throws IOException {
-    build.updateResults(results -> results.with(experiment, samples));
+    build.updateResults(results -> results.withSamplesReplaced(experiment, samples));
   }
 
   /** Appends samples to the stored results. */

@@ -29,10 +29,10 @@ record AccountBook(List<String> names) {
   }
 
   /** Returns a transfer between two different random accounts. */
-  LoadOperation.Transfer randomTransfer(SplittableRandom random) {
+  LoadOperation.AccountTransfer randomTransfer(SplittableRandom random) {
     int from = random.nextInt(names.size());
     int to = (from + random.nextInt(1, names.size())) % names.size();
-    return new LoadOperation.Transfer(
+    return new LoadOperation.AccountTransfer(
         names.get(from).getBytes(UTF_8), names.get(to).getBytes(UTF_8));
   }
 

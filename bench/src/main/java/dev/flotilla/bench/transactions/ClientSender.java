@@ -23,9 +23,9 @@ record ClientSender(FlotillaClient client) implements ClosedLoopLoad.Sender {
       case LoadOperation.Set set -> submit(put(set), _ -> CheckedAnswer.OK, callback);
       case LoadOperation.Get get ->
           submit(Request.get(get.key()), value -> check(get, value), callback);
-      case LoadOperation.Both(LoadOperation.Set first, LoadOperation.Set second) ->
+      case LoadOperation.TwoKeyTransaction(LoadOperation.Set first, LoadOperation.Set second) ->
           submit(Request.txn(put(first), put(second)), _ -> CheckedAnswer.OK, callback);
-      case LoadOperation.Both(LoadOperation.Get first, LoadOperation.Get second) ->
+      case LoadOperation.TwoKeyTransaction(LoadOperation.Get first, LoadOperation.Get second) ->
           submit(
               Request.txn(Request.get(first.key()), Request.get(second.key())),
               result -> {
@@ -33,7 +33,7 @@ record ClientSender(FlotillaClient client) implements ClosedLoopLoad.Sender {
                 return checked.failure() == null ? check(second, result.value(1)) : checked;
               },
               callback);
-      case LoadOperation.Transfer transfer ->
+      case LoadOperation.AccountTransfer transfer ->
           submit(
               Request.txn(Request.add(transfer.key(), -1), Request.add(transfer.to(), 1)),
               _ -> CheckedAnswer.OK,

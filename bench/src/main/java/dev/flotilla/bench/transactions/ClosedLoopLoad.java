@@ -47,11 +47,12 @@ record ClosedLoopLoad(
     Sender sender =
         (operation, callback) ->
             Thread.startVirtualThread(
-                () -> callback.accept(transfer(store, (LoadOperation.Transfer) operation)));
+                () -> callback.accept(transfer(store, (LoadOperation.AccountTransfer) operation)));
     return new ClosedLoopLoad(sender, clients, book::randomTransfer, new SplittableRandom(1), log);
   }
 
-  private static CheckedAnswer transfer(AccountStore store, LoadOperation.Transfer transfer) {
+  private static CheckedAnswer transfer(
+      AccountStore store, LoadOperation.AccountTransfer transfer) {
     try {
       store.transfer(new String(transfer.key(), UTF_8), new String(transfer.to(), UTF_8));
       return CheckedAnswer.OK;

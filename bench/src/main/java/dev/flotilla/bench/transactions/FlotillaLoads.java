@@ -24,7 +24,7 @@ import java.util.function.Function;
 final class FlotillaLoads implements AutoCloseable {
   record Load(Subject subject, ClosedLoopLoad loop) {}
 
-  final AccountBook contended = AccountBook.of("contended-", 10);
+  final AccountBook contendedAccounts = AccountBook.of("contended-", 10);
   final FlotillaAccounts store;
 
   private final Dataset data;
@@ -67,8 +67,8 @@ final class FlotillaLoads implements AutoCloseable {
   List<Load> contendedIncrements(Duration timeout) {
     FlotillaClient client = store.client().withTimeout(timeout);
     return List.of(
-        load(Subject.ONE_CLIENT, client, 1, contended::randomTransfer),
-        load(Subject.MANY_CLIENTS, client, Scale.CLIENTS, contended::randomTransfer));
+        load(Subject.ONE_CLIENT, client, 1, contendedAccounts::randomTransfer),
+        load(Subject.MANY_CLIENTS, client, Scale.CLIENTS, contendedAccounts::randomTransfer));
   }
 
   private int randomKey(SplittableRandom random) {
@@ -76,11 +76,12 @@ final class FlotillaLoads implements AutoCloseable {
   }
 
   private LoadOperation sets(KeyPairs.Pair pair, SplittableRandom random) {
-    return new LoadOperation.Both(data.set(pair.first(), random), data.set(pair.second(), random));
+    return new LoadOperation.TwoKeyTransaction(
+        data.set(pair.first(), random), data.set(pair.second(), random));
   }
 
   private LoadOperation gets(KeyPairs.Pair pair) {
-    return new LoadOperation.Both(data.get(pair.first()), data.get(pair.second()));
+    return new LoadOperation.TwoKeyTransaction(data.get(pair.first()), data.get(pair.second()));
   }
 
   private Load load(Subject subject, int clients, Function<SplittableRandom, LoadOperation> next) {

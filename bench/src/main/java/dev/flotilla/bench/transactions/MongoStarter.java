@@ -4,7 +4,7 @@ import dev.flotilla.bench.client.SystemDrivers;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Loopback;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.URL;
@@ -23,7 +23,7 @@ import java.util.stream.Stream;
  *
  * @param mongod the {@code mongod} executable; {@code mongos} must be in the same directory
  */
-record MongoStarter(String mongod) implements Starter {
+record MongoStarter(String mongod) implements ServerStarter {
   private static final String PROJECT = "mongodb";
   private static final String CLIENT = "dev.flotilla.bench.compare.mongodb.MongoAccounts";
   private static final int PORT_OFFSET = 230;
@@ -33,7 +33,7 @@ record MongoStarter(String mongod) implements Starter {
   public String version(BenchEnvironment environment) throws InterruptedException, IOException {
     String server;
     try {
-      server = Loopback.firstLine(PROJECT, mongod, "--version").replace("db version v", "");
+      server = Loopback.firstOutputLine(PROJECT, mongod, "--version").replace("db version v", "");
     } catch (IOException e) {
       throw new IOException(
           "MongoDB is left out: put mongod on the PATH, or name it in the variable MONGOD", e);

@@ -6,8 +6,8 @@ import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.report.TransactionsPage;
-import dev.flotilla.bench.server.PlainServers;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.CompetitorServers;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.testbed.Benchmark;
 import dev.flotilla.bench.testbed.Builds;
@@ -80,7 +80,7 @@ public final class TransactionsBenchmark extends Benchmark {
   }
 
   /** The defaults are 3 rounds, trials of 3 seconds, and a warm-up of 120 seconds. */
-  @Mixin private Timing timing = new Timing(3, 3, 120);
+  @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 3, /* warmup= */ 120);
 
   @Option(
       names = "--only",
@@ -120,7 +120,7 @@ public final class TransactionsBenchmark extends Benchmark {
 
   private final MongoStarter mongo =
       new MongoStarter(System.getenv().getOrDefault("MONGOD", "mongod"));
-  private Set<String> installed = Set.of();
+  private Set<String> installedSystems = Set.of();
 
   public TransactionsBenchmark(BenchWorkspace workspace) {
     // The number is the default base port.
@@ -142,9 +142,9 @@ public final class TransactionsBenchmark extends Benchmark {
   }
 
   @Override
-  protected Map<String, Starter> comparedSystems() {
-    Map<String, Starter> programs =
-        new TreeMap<>(Map.of(ETCD, new PlainServers.Etcd(), MONGODB, mongo));
+  protected Map<String, ServerStarter> comparedSystems() {
+    Map<String, ServerStarter> programs =
+        new TreeMap<>(Map.of(ETCD, new CompetitorServers.Etcd(), MONGODB, mongo));
     programs.keySet().retainAll(isChosen(Part.TRANSFERS) ? rivals : List.of());
     return programs;
   }
@@ -153,7 +153,7 @@ public final class TransactionsBenchmark extends Benchmark {
   @Override
   protected StoredRun initialResults(Testbed testbed) throws IOException, InterruptedException {
     StoredRun empty = super.initialResults(testbed);
-    installed = empty.conditions().versions().keySet();
+    installedSystems = empty.conditions().versions().keySet();
     return empty;
   }
 
@@ -167,7 +167,7 @@ public final class TransactionsBenchmark extends Benchmark {
     Deployment cluster = testbed.startFlotilla("--groups=3", "--nodes=" + nodes);
     AccountBook book = AccountBook.of("account-", keys);
     try (FlotillaLoads flotilla = new FlotillaLoads(cluster, keys, testbed.log)) {
-      flotilla.contended.createIn(flotilla.store);
+      flotilla.contendedAccounts.createIn(flotilla.store);
       book.createIn(flotilla.store);
       Map<Part, List<Load>> parts = new EnumMap<>(Part.class);
       parts.put(Part.WRITES, flotilla.writes(Scale.CLIENTS));
@@ -187,7 +187,7 @@ public final class TransactionsBenchmark extends Benchmark {
         }
         List<Sample> samples = measureRounds(runner, cluster, part.experiment, each.getValue());
         if (part == Part.CONTENTION) {
-          flotilla.contended.audit(flotilla.store);
+          flotilla.contendedAccounts.audit(flotilla.store);
           testbed.log.print("the total of the ten accounts is right");
         }
         runner.store(part.experiment, samples);
@@ -237,13 +237,13 @@ public final class TransactionsBenchmark extends Benchmark {
     double warmUp = timing.warmup * COMPETITOR_WARM_UP_FRACTION;
     try (TransferComparison systems = new TransferComparison(book, runner, timing, testbed.log)) {
       systems.add(Subject.FLOTILLA, flotilla.cluster(), flotilla, timing.seconds);
-      if (installed.contains(ETCD)) {
+      if (installedSystems.contains(ETCD)) {
         Deployment members = testbed.get(Kind.ETCD);
         AccountStore store = new EtcdAccounts(members);
         book.createIn(store);
         systems.add(Subject.ETCD, members, store, warmUp);
       }
-      if (installed.contains(MONGODB)) {
+      if (installedSystems.contains(MONGODB)) {
         Deployment servers = testbed.start(Kind.MONGODB, mongo);
         AccountStore store = MongoStarter.connect(testbed.environment, servers.servers);
         book.createIn(store);

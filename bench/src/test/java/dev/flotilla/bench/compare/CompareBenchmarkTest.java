@@ -9,7 +9,7 @@ import dev.flotilla.bench.report.Sample;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -129,7 +129,7 @@ final class CompareBenchmarkTest {
         List.of(new SystemUnderTest.ClientType("only", "one client")));
   }
 
-  private final class IdleServer implements Starter {
+  private final class IdleServer implements ServerStarter {
     private final String name;
     private int failuresLeft;
 

@@ -21,7 +21,9 @@ final class WarmUpCurveTest {
   @Test
   void aClusterThatStaysSlowSaysSo() {
     assertThat(curve(10, 20, 30).summarizeUntil(90).details())
-        .isEqualTo(Map.of(GrowthTrial.SECONDS_TO_FULL_SPEED, 9.0, GrowthTrial.GAVE_UP, 1.0));
+        .isEqualTo(
+            Map.of(
+                GrowthTrial.SECONDS_TO_FULL_SPEED, 9.0, GrowthTrial.FULL_SPEED_NOT_REACHED, 1.0));
   }
 
   @Test

@@ -40,7 +40,7 @@ final class GrowthPageTest {
   @Test
   void aStartThatWasGivenUpIsNotQuick() {
     Map<String, Double> details =
-        Map.of(GrowthTrial.SECONDS_TO_FULL_SPEED, 9.0, GrowthTrial.GAVE_UP, 1.0);
+        Map.of(GrowthTrial.SECONDS_TO_FULL_SPEED, 9.0, GrowthTrial.FULL_SPEED_NOT_REACHED, 1.0);
 
     assertThat(page(turn(GrowthTrial.NEW, 1, 100, 0, 0, details)))
         .contains("full speed, at least | 9.00 (9.00–9.00) | 1 | ≤ 30 | missed |");

@@ -149,7 +149,7 @@ final class ResultFilesTest {
               Experiment.HTTP_WRITES, Subject.ETCD, round, 4, 50, 1, 1, 0, 1, 1, 1, "", Map.of()));
     }
 
-    assertThat(page(EMPTY.with(Experiment.HTTP_WRITES, samples)))
+    assertThat(page(EMPTY.withSamplesReplaced(Experiment.HTTP_WRITES, samples)))
         .contains("| 4.50 (4.00–4.50) | ≥ 5 | missed |", "| etcd | 1 × 4 s |");
   }
 
@@ -179,7 +179,10 @@ final class ResultFilesTest {
     Path file = folder.resolve("results.jsonl");
 
     ResultFiles.store(
-        first.with(Experiment.HTTP_READS, reads).with(Experiment.HTTP_WRITES, writes), file);
+        first
+            .withSamplesReplaced(Experiment.HTTP_READS, reads)
+            .withSamplesReplaced(Experiment.HTTP_WRITES, writes),
+        file);
 
     assertThat(ResultFiles.read(file).conditions()).isEqualTo(EMPTY.conditions());
     assertThat(ResultFiles.read(file).samples()).hasSize(4).containsAll(reads).containsAll(writes);
@@ -262,6 +265,6 @@ final class ResultFilesTest {
               "",
               Map.of()));
     }
-    return EMPTY.with(experiment, samples);
+    return EMPTY.withSamplesReplaced(experiment, samples);
   }
 }

@@ -79,7 +79,7 @@ final class ProcessesTest {
   @Test
   void aSystemThatIsNotBuiltIsMissingWithAWord() {
     BenchEnvironment environment = new BenchEnvironment(folder, folder, 28_080);
-    Starter system = new PlainServers.Java("ratis", "Main", "ratis-server", 0);
+    ServerStarter system = new CompetitorServers.Java("ratis", "Main", "ratis-server", 0);
     assertThatThrownBy(() -> system.version(environment))
         .hasMessageContaining("bench/compare/ratis is not built");
   }

@@ -9,7 +9,7 @@ import dev.flotilla.bench.report.StoredRun;
 import dev.flotilla.bench.report.Subject;
 import dev.flotilla.bench.server.BenchEnvironment;
 import dev.flotilla.bench.server.Processes;
-import dev.flotilla.bench.server.Starter;
+import dev.flotilla.bench.server.ServerStarter;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
@@ -164,7 +164,7 @@ final class BuildsTest {
   }
 
   /** A system of one process that does nothing. */
-  private record Sleeper() implements Starter {
+  private record Sleeper() implements ServerStarter {
     @Override
     public String version(BenchEnvironment environment) {
       return "";

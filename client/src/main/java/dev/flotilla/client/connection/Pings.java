@@ -72,9 +72,9 @@ final class Pings {
     roundTrip.add(nowNanos, nowNanos - sentNanos);
     replyCount = Math.min(replyCount + 1, WARM_UP_PINGS + MAX_DOUBLINGS);
     // The WAN round-trip time is 0 for a link that is fast enough to be within one data centre.
-    boolean looksNear = roundTrip.distanceNanos() == 0;
+    boolean looksNear = roundTrip.wanRttNanos() == 0;
     // Only the current sample proves that the node is near; older ones may be from another stream.
-    isNear |= RoundTrip.distance(nowNanos - sentNanos) == 0;
+    isNear |= RoundTrip.wanRtt(nowNanos - sentNanos) == 0;
     if (isNear || replyCount >= WARM_UP_PINGS || roundTripNanos != 0) {
       roundTripNanos = isNear && !looksNear ? roundTripNanos : roundTrip.nanos();
       long pause = FIRST_INTERVAL_NANOS << Math.max(0, replyCount - WARM_UP_PINGS);

@@ -43,7 +43,7 @@ public final class AttemptQueue {
       Comparator.comparingLong(ticket -> ticket.arrivalOrder);
 
   private final RouterEnvironment.Timer timer;
-  private final LongSupplier distanceNanos;
+  private final LongSupplier wanRttNanos;
 
   // Guarded by this, as are the fields of the key queues and tickets.
   private final Map<ByteString, KeyQueue> queues = new HashMap<>();
@@ -57,11 +57,11 @@ public final class AttemptQueue {
   /**
    * Creates a queue.
    *
-   * @param distanceNanos supplies the round-trip time to other sites, which extends the hold time
+   * @param wanRttNanos supplies the round-trip time to other sites, which extends the hold time
    */
-  public AttemptQueue(RouterEnvironment.Timer timer, LongSupplier distanceNanos) {
+  public AttemptQueue(RouterEnvironment.Timer timer, LongSupplier wanRttNanos) {
     this.timer = timer;
-    this.distanceNanos = distanceNanos;
+    this.wanRttNanos = wanRttNanos;
   }
 
   /** The holders and waiters of one key. */
@@ -264,7 +264,7 @@ public final class AttemptQueue {
   }
 
   private void start(Ticket ticket) {
-    long holdNanos = MAX_HOLD_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * distanceNanos.getAsLong();
+    long holdNanos = MAX_HOLD_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * wanRttNanos.getAsLong();
     Cancellable timeout = timer.after(holdNanos, ticket::end);
     synchronized (this) {
       ticket.timeout = timeout;

@@ -59,10 +59,10 @@ public final class Coordinator implements TxnService {
   /** Orders this router's transactions that share keys. */
   final AttemptQueue queue;
 
-  final RoutedLockSteps steps;
+  final LockCleanup lockCleanup;
 
   /** The commit decisions that are no longer needed and await deletion. */
-  final ForgetQueue decisions;
+  final ForgetQueue obsoleteDecisions;
 
   private final long maxOpen;
   private final CompletableFuture<Boolean> idle = new CompletableFuture<>();
@@ -76,15 +76,15 @@ public final class Coordinator implements TxnService {
     this.router = router;
     this.random = router.random();
     this.ballots = new Ballots(router::now);
-    this.queue = new AttemptQueue(router.timer(), router::distanceNanos);
-    this.steps = new RoutedLockSteps(router);
-    this.decisions = new ForgetQueue(steps, router.timer());
+    this.queue = new AttemptQueue(router.timer(), router::wanRttNanos);
+    this.lockCleanup = new LockCleanup(router);
+    this.obsoleteDecisions = new ForgetQueue(lockCleanup, router.timer());
     this.maxOpen = (long) OPEN_LIMIT_FACTOR * router.maxInFlightPerGroup();
   }
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options) {
-    KvAnswer invalid = txn.validate(router.level());
+    KvAnswer invalid = txn.validate(router.featureLevel());
     if (invalid != null) {
       return CompletableFuture.completedFuture(invalid);
     }
@@ -151,7 +151,7 @@ public final class Coordinator implements TxnService {
       closed = true;
     }
     checkIdle();
-    return idle.thenCompose(unused -> decisions.flush());
+    return idle.thenCompose(unused -> obsoleteDecisions.flush());
   }
 
   private void checkIdle() {

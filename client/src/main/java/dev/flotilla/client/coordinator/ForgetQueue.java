@@ -20,15 +20,15 @@ final class ForgetQueue {
   /** The limit on queued and in-flight decisions together. */
   static final int MAX_DECISIONS = 65_536;
 
-  private final RoutedLockSteps steps;
+  private final LockCleanup lockCleanup;
   private final RouterEnvironment.Timer timer;
 
   // Guarded by this.
   private final List<Attempt> waiting = new ArrayList<>();
   private int count;
 
-  ForgetQueue(RoutedLockSteps steps, RouterEnvironment.Timer timer) {
-    this.steps = steps;
+  ForgetQueue(LockCleanup lockCleanup, RouterEnvironment.Timer timer) {
+    this.lockCleanup = lockCleanup;
     this.timer = timer;
   }
 
@@ -60,7 +60,9 @@ final class ForgetQueue {
       batch = List.copyOf(waiting);
       waiting.clear();
     }
-    return steps.forget(batch, Coordinator.CLEAN_UP_NANOS).thenRun(() -> onFlushed(batch.size()));
+    return lockCleanup
+        .forget(batch, Coordinator.CLEAN_UP_NANOS)
+        .thenRun(() -> onFlushed(batch.size()));
   }
 
   private synchronized void onFlushed(int decisions) {

@@ -80,10 +80,11 @@ final class PerGroupRead {
             .setPart(part.message().setMaxValueBytes(unread.valueBytes))
             .setLoose(true)
             .setAwaitsTurn(plan.yieldsToReservations());
-    boolean large =
-        unread.valueBytes > KvRequest.INLINE_BYTES
-            || part.ops().size() > TxnLimits.MAX_KEPT_RESULTS;
-    return deadline.send(StepRequest.of(plan.withReservation(read), part.firstSlot(), large));
+    boolean largeResponse =
+        unread.valueBytes > KvRequest.SMALL_RESPONSE_BYTES
+            || part.ops().size() > TxnLimits.MAX_STORED_RESULTS;
+    return deadline.send(
+        StepRequest.of(plan.withReservation(read), part.firstSlot(), largeResponse));
   }
 
   private CompletableFuture<Optional<KvAnswer>> onRound(

@@ -64,11 +64,13 @@ final class SnapshotCall {
    * requests for large ones at a time.
    */
   static int initialValueLimit(List<Command> reads, int limit) {
-    long parts = 0;
+    long subRecords = 0;
     for (Command read : reads) {
-      parts += read.getRead().getPartsCount();
+      subRecords += read.getRead().getPartsCount();
     }
-    return parts > MAX_INLINE_SUB_RECORDS ? limit : Math.min(limit, KvRequest.INLINE_BYTES);
+    return subRecords > MAX_INLINE_SUB_RECORDS
+        ? limit
+        : Math.min(limit, KvRequest.SMALL_RESPONSE_BYTES);
   }
 
   /**
@@ -122,18 +124,17 @@ final class SnapshotCall {
       // any.
       plan.withReservation(snapshot);
     }
-    boolean large =
-        part.positions().size() > TxnLimits.MAX_KEPT_RESULTS
-            || (!stampsOnly && valueBytes > KvRequest.INLINE_BYTES);
-    return deadline.send(StepRequest.of(snapshot, part.firstSlot(), large));
+    boolean largeResponse =
+        part.positions().size() > TxnLimits.MAX_STORED_RESULTS
+            || (!stampsOnly && valueBytes > KvRequest.SMALL_RESPONSE_BYTES);
+    return deadline.send(StepRequest.of(snapshot, part.firstSlot(), largeResponse));
   }
 
   private CompletableFuture<Optional<KvAnswer>> onReadFailure(StepAnswer answer) {
     RetryReason retryReason = answer.retryReason();
     if (retryReason != null) {
       deadline.recordRejection(answer.group(), retryReason);
-      long maxNanos =
-          MAX_LOCK_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.distanceNanos();
+      long maxNanos = MAX_LOCK_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.wanRttNanos();
       if (retryReason == RetryReason.KEY_LOCKED && router.now() - startNanos >= maxNanos) {
         return fallBackToLocks();
       }

@@ -146,8 +146,8 @@ final class TxnAttempt {
     Prepare.Builder prepare =
         Prepare.newBuilder()
             .setAttempt(id)
-            .setPart(plan.message(part, router.level()))
-            .setKeep(plan.keep());
+            .setPart(plan.message(part, router.featureLevel()))
+            .setKeep(plan.resultRetention());
     if (reservation != null) {
       prepare.setClaim(reservation);
     }
@@ -235,11 +235,11 @@ final class TxnAttempt {
   }
 
   private Commit.Builder commitMessage() {
-    Commit.Builder commit = Commit.newBuilder().setAttempt(id).setKeep(plan.keep());
+    Commit.Builder commit = Commit.newBuilder().setAttempt(id).setKeep(plan.resultRetention());
     if (failure != null) {
       return commit.setFailure(failure);
     }
-    commit.setPart(plan.message(primaryPart, router.level())).addAllLocks(locks);
+    commit.setPart(plan.message(primaryPart, router.featureLevel())).addAllLocks(locks);
     // A full storage quota still admits a transaction that deletes an existing key, so each part
     // says whether the deletes are in its own group or elsewhere.
     if (commit.getPart().getDeletes() == Deletes.DELETES_ELSEWHERE && !results.hasDeletedKey()) {
@@ -318,7 +318,7 @@ final class TxnAttempt {
     boolean isOlder = id.getBallot() < result.getLocked().getAttempt().getBallot();
     return (result.hasLocked() ? isOlder : result.getStatus() != Status.STATUS_TOO_MANY_LOCKS)
         && router.now() - startNanos
-            < MAX_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.distanceNanos();
+            < MAX_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.wanRttNanos();
   }
 
   private CompletableFuture<Result> waitOrGiveUp(
@@ -343,14 +343,14 @@ final class TxnAttempt {
       return CompletableFuture.completedFuture(false); // see rule 3 in the class comment
     }
     if (committedLocks.isEmpty()) {
-      return coordinator.steps.resolve(id, locksToDrop(), Coordinator.CLEAN_UP_NANOS);
+      return coordinator.lockCleanup.resolve(id, locksToDrop(), Coordinator.CLEAN_UP_NANOS);
     }
     return coordinator
-        .steps
+        .lockCleanup
         .resolve(id, committedLocks, Coordinator.CLEAN_UP_NANOS)
         .thenAccept(allConfirmed -> {
           if (allConfirmed) {
-            coordinator.decisions.add(id);
+            coordinator.obsoleteDecisions.add(id);
           }
         });
   }

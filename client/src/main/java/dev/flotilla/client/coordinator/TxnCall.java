@@ -54,7 +54,7 @@ final class TxnCall {
   private final long arrivalOrder;
 
   private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
-  private CompletableFuture<?> released = CompletableFuture.completedFuture(true);
+  private CompletableFuture<?> locksReleased = CompletableFuture.completedFuture(true);
 
   /** How the transaction is being executed, for metrics. */
   private TxnPath path = TxnPath.SNAPSHOT;
@@ -109,7 +109,7 @@ final class TxnCall {
    * ended.
    */
   CompletableFuture<?> whenFinished() {
-    return answer.thenCompose(unused -> released);
+    return answer.thenCompose(unused -> locksReleased);
   }
 
   private void enqueue() {
@@ -178,8 +178,8 @@ final class TxnCall {
               inDoubt |= attempt.isInDoubt();
               // The locks are released before responding, because the caller's next request may use
               // the same keys.
-              released =
-                  CompletableFuture.allOf(released, attempt.release().thenRun(releaseTicket));
+              locksReleased =
+                  CompletableFuture.allOf(locksReleased, attempt.release().thenRun(releaseTicket));
               if (ticket != null) {
                 ticket.releaseSharedKeys();
               }

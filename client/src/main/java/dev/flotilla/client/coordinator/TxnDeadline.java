@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class TxnDeadline {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-  private static final long MAX_RESERVE_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+  private static final long MAX_DEADLINE_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final Coordinator coordinator;
   private final StepRouter router;
@@ -104,8 +104,9 @@ final class TxnDeadline {
   long maxWaitNanos() {
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.
-    long reserveNanos = Math.min(timeoutNanos / 8, MAX_RESERVE_NANOS) + 2 * router.distanceNanos();
-    return Math.max(0, deadlineNanos - reserveNanos - router.now());
+    long marginNanos =
+        Math.min(timeoutNanos / 8, MAX_DEADLINE_MARGIN_NANOS) + 2 * router.wanRttNanos();
+    return Math.max(0, deadlineNanos - marginNanos - router.now());
   }
 
   /**
@@ -130,7 +131,7 @@ final class TxnDeadline {
     long jittered = base / 2 + coordinator.random.nextLong(base);
     long maxWait = maxWaitNanos();
     pausedNanos += jittered;
-    long total = jittered + roundTrips * router.distanceNanos();
+    long total = jittered + roundTrips * router.wanRttNanos();
     CompletableFuture<Boolean> done = new CompletableFuture<>();
     router.timer().after(Math.min(total, maxWait), () -> done.complete(resume(total < maxWait)));
     return done;

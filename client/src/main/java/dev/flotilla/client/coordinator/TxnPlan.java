@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 final class TxnPlan {
   private final List<Command> ops;
   private final int[] slots;
-  private final Keep keep;
+  private final Keep resultRetention;
   private final int valueLimit;
   private final boolean largeAnswer;
   private final Mode mode;
@@ -49,14 +49,14 @@ final class TxnPlan {
       slots[i] = Slots.of(key(i));
     }
     if (txn.writes()) {
-      keep = txn.outcomeOnly() ? Keep.KEEP_OUTCOME : Keep.KEEP_RESULTS;
+      resultRetention = txn.outcomeOnly() ? Keep.KEEP_OUTCOME : Keep.KEEP_RESULTS;
     } else {
-      keep = Keep.KEEP_NOTHING;
+      resultRetention = Keep.KEEP_NOTHING;
     }
     mode = txn.mode();
     reservation = txn.reservation();
     valueLimit = txn.valueLimit();
-    largeAnswer = txn.largeAnswer() || ops.size() > TxnLimits.MAX_KEPT_RESULTS;
+    largeAnswer = txn.largeAnswer() || ops.size() > TxnLimits.MAX_STORED_RESULTS;
   }
 
   private ByteString key(int op) {
@@ -81,16 +81,16 @@ final class TxnPlan {
   }
 
   /** Returns how much of the result the primary's group stores for deduplicating retries. */
-  Keep keep() {
-    return keep;
+  Keep resultRetention() {
+    return resultRetention;
   }
 
   boolean writes() {
-    return keep != Keep.KEEP_NOTHING;
+    return resultRetention != Keep.KEEP_NOTHING;
   }
 
   boolean keepsResults() {
-    return keep == Keep.KEEP_RESULTS;
+    return resultRetention == Keep.KEEP_RESULTS;
   }
 
   /**

@@ -84,14 +84,14 @@ public final class Discovery {
   /**
    * Queries each source once.
    *
-   * @param distanceNanos the round-trip time to sources at other sites, or 0 if unknown
+   * @param wanRttNanos the round-trip time to sources at other sites, or 0 if unknown
    */
   public static CompletableFuture<Layout> findOnce(
       List<LayoutSource> sources,
       String clusterId,
       RouterEnvironment environment,
-      long distanceNanos) {
-    long nanos = QUERY_TIMEOUT_NANOS + QUERY_ROUND_TRIPS * distanceNanos;
+      long wanRttNanos) {
+    long nanos = QUERY_TIMEOUT_NANOS + QUERY_ROUND_TRIPS * wanRttNanos;
     Discovery discovery = new Discovery(sources, clusterId, Duration.ofNanos(nanos), environment);
     discovery.queryTimeoutNanos = nanos;
     var unused = discovery.queryEach().thenRun(discovery::fail);

@@ -91,7 +91,7 @@ public final class AnswerFormat {
         switch (answer) {
           case KvAnswer.Written done ->
               out.setKey(result(Kind.KIND_WRITTEN, done.revision()).setExisted(done.existed()));
-          case KvAnswer.Returned done ->
+          case KvAnswer.WrittenWithValue done ->
               out.setKey(result(Kind.KIND_RETURNED, done.revision()).setValue(done.value()));
           case KvAnswer.OutOfBounds rejected ->
               out.setKey(
@@ -113,8 +113,9 @@ public final class AnswerFormat {
           case KvAnswer.OpFailed failed -> encodeKv(failed.cause()).setFailedOp(failed.op());
           // The next four never reach a client: summed key sizes, Redis hashes with expired fields,
           // key counts, and conflicts with a reservation (an advisory hold on a key, or "claim").
-          case KvAnswer.Sums unused -> throw new IllegalArgumentException("no call asks for sums");
-          case KvAnswer.DueKeys unused ->
+          case KvAnswer.KeySizes unused ->
+              throw new IllegalArgumentException("no call asks for sums");
+          case KvAnswer.ExpiredFieldKeys unused ->
               throw new IllegalArgumentException("no call asks for due keys");
           case KvAnswer.KeyCounts unused ->
               throw new IllegalArgumentException("no call asks for counters");
@@ -167,11 +168,11 @@ public final class AnswerFormat {
     };
   }
 
-  static KvAnswer decodeKv(Answer answer, boolean command) {
+  static KvAnswer decodeKv(Answer answer, boolean isWrite) {
     int group = answer.getGroup();
     long term = answer.getTerm();
     if (answer.hasFailedOp()) {
-      KvAnswer cause = decodeKv(answer.toBuilder().clearFailedOp().build(), command);
+      KvAnswer cause = decodeKv(answer.toBuilder().clearFailedOp().build(), isWrite);
       return new KvAnswer.OpFailed(group, term, answer.getFailedOp(), cause);
     }
     if (answer.hasCommitted()) {
@@ -195,7 +196,7 @@ public final class AnswerFormat {
     return switch (key.getKind()) {
       case KIND_WRITTEN, KIND_ADDED ->
           new KvAnswer.Written(group, term, revision, key.getExisted(), key.getNumber());
-      case KIND_RETURNED -> new KvAnswer.Returned(group, term, revision, key.getValue());
+      case KIND_RETURNED -> new KvAnswer.WrittenWithValue(group, term, revision, key.getValue());
       case KIND_OUT_OF_BOUNDS -> new KvAnswer.OutOfBounds(group, term, revision, key.getNumber());
       case KIND_CONDITION_FAILED -> new KvAnswer.ConditionFailed(group, term, revision);
       case KIND_FOUND ->
@@ -209,7 +210,7 @@ public final class AnswerFormat {
               key.getClockMillis(),
               key.getChangeRevision());
       case KIND_ABSENT -> new KvAnswer.Absent(group, term);
-      case KIND_UNSPECIFIED, UNRECOGNIZED -> decodeFailure(answer, command);
+      case KIND_UNSPECIFIED, UNRECOGNIZED -> decodeFailure(answer, isWrite);
     };
   }
 
@@ -224,14 +225,14 @@ public final class AnswerFormat {
         key.getCollectionBytes());
   }
 
-  static MvccAnswer decodeKeyspace(Answer answer, boolean command) {
+  static MvccAnswer decodeKeyspace(Answer answer, boolean isWrite) {
     int group = answer.getGroup();
     long term = answer.getTerm();
     return switch (answer.getResultCase()) {
       case EXECUTED ->
           new MvccAnswer.Executed(group, term, answer.getIndex(), answer.getExecuted());
       case READ -> new MvccAnswer.Read(group, term, answer.getIndex(), answer.getRead());
-      default -> decodeFailure(answer, command);
+      default -> decodeFailure(answer, isWrite);
     };
   }
 
@@ -239,13 +240,13 @@ public final class AnswerFormat {
    * Decodes a failure. A response of any other kind does not match its call, and becomes an
    * internal error.
    */
-  static KvAnswer.Failed decodeFailure(Answer answer, boolean command) {
+  static KvAnswer.Failed decodeFailure(Answer answer, boolean isWrite) {
     Failure failure = answer.getFailure();
     return KvAnswer.Failed.unanswered(
         answer.getGroup(),
         answer.getTerm(),
         code(failure),
-        answer.hasFailure() ? failure.getUnknown() : command,
+        answer.hasFailure() ? failure.getUnknown() : isWrite,
         answer.hasFailure() ? failure.getMessage() : "the balancer's answer could not be read");
   }
 

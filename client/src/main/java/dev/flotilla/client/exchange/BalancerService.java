@@ -40,15 +40,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes a client's requests through balancers. A read returns the whole value, and a scan
- * returns the keys of all groups. {@link #describe} fetches the cluster's layout (the groups, their
- * members and the owner of each slot), and must succeed before any other method is called.
+ * returns the keys of all groups. {@link #fetchLayout} fetches the cluster's layout (the groups,
+ * their members and the owner of each slot), and must succeed before any other method is called.
  * Thread-safe.
  */
 public final class BalancerService implements KvService, MvccService {
   // The ids of the special queues. A group's queue uses the group's id, which is positive.
   private static final int ALL_GROUPS = 0;
   private static final int LONG_POLLS = -1;
-  private static final int DESCRIPTIONS = -2;
+  private static final int LAYOUT_REQUESTS = -2;
 
   /**
    * A transaction's queue id is this value minus the group id of its first key. Transactions have
@@ -86,9 +86,9 @@ public final class BalancerService implements KvService, MvccService {
    * Fetches the layout and the authenticated user's name. Completes with the failure, if there is
    * one.
    */
-  public CompletableFuture<Optional<KvAnswer.Failed>> describe(CallOptions options) {
+  public CompletableFuture<Optional<KvAnswer.Failed>> fetchLayout(CallOptions options) {
     Call.Builder describe = Call.newBuilder().setDescribe(Describe.getDefaultInstance());
-    return send(DESCRIPTIONS, describe, false, options)
+    return send(LAYOUT_REQUESTS, describe, false, options)
         .thenApply(answer -> {
           if (!answer.hasDescription()) {
             return Optional.of(AnswerFormat.decodeFailure(answer, false));
@@ -108,7 +108,7 @@ public final class BalancerService implements KvService, MvccService {
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
-    if (request instanceof KvRequest.Probe probe) {
+    if (request instanceof KvRequest.WriteProbe probe) {
       return probe(probe.group(), options);
     }
     int queue = ALL_GROUPS;
@@ -122,11 +122,11 @@ public final class BalancerService implements KvService, MvccService {
       Command first = txn.ops().getFirst();
       queue = TRANSACTIONS - slots().groupOf(Slots.of(CommandOperation.of(first).key(first)));
     }
-    boolean command = request.command();
+    boolean isWrite = request.isWrite();
     return recordLatency(
         request.op(),
-        send(queue, CallFormat.encode(request), command, options),
-        answer -> AnswerFormat.decodeKv(answer, command));
+        send(queue, CallFormat.encode(request), isWrite, options),
+        answer -> AnswerFormat.decodeKv(answer, isWrite));
   }
 
   /**
@@ -136,7 +136,8 @@ public final class BalancerService implements KvService, MvccService {
    */
   private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
     return execute(
-            new MvccRequest.Read(group, HistoryReader.STATE, Consistency.LINEARIZABLE, 0, false),
+            new MvccRequest.Read(
+                group, HistoryReader.REVISION_RANGE_QUERY, Consistency.LINEARIZABLE, 0, false),
             options)
         .thenApply(answer ->
             answer instanceof KvAnswer.Failed failed
@@ -146,18 +147,18 @@ public final class BalancerService implements KvService, MvccService {
 
   @Override
   public CompletableFuture<MvccAnswer> execute(MvccRequest request, CallOptions options) {
-    boolean command = request instanceof MvccRequest.Execute;
+    boolean isWrite = request instanceof MvccRequest.Execute;
     // A read with a minimum log index waits until the replica has applied that index.
     boolean isLongPoll = request instanceof MvccRequest.Read read && read.minIndex() > 0;
     Op query = isLongPoll ? Op.MVCC_WATCH : Op.MVCC_QUERY;
     return recordLatency(
-        command ? Op.MVCC_COMMAND : query,
+        isWrite ? Op.MVCC_COMMAND : query,
         send(
             isLongPoll ? LONG_POLLS : request.group(),
             CallFormat.encode(request),
-            command,
+            isWrite,
             options),
-        answer -> AnswerFormat.decodeKeyspace(answer, command));
+        answer -> AnswerFormat.decodeKeyspace(answer, isWrite));
   }
 
   private <A extends GroupAnswer> CompletableFuture<A> recordLatency(
@@ -176,7 +177,7 @@ public final class BalancerService implements KvService, MvccService {
    * @param found maps the position to the result
    * @param failed maps a failure to the result
    */
-  public <T> CompletableFuture<T> position(
+  public <T> CompletableFuture<T> currentWatchPosition(
       KeyInterval keys,
       CallOptions options,
       Function<WatchPosition, T> found,
@@ -191,7 +192,7 @@ public final class BalancerService implements KvService, MvccService {
   /**
    * Has the balancer authorise and audit a delete by prefix. Completes with the rejection, if any.
    */
-  public CompletableFuture<Optional<KvAnswer.Failed>> beginDeletion(
+  public CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options) {
     Call.Builder call = Call.newBuilder().setBeginDeletion(CallFormat.range(prefix));
     return send(ALL_GROUPS, call, false, options)
@@ -256,13 +257,13 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   private CompletableFuture<Answer> send(
-      int queue, Call.Builder call, boolean command, CallOptions options) {
+      int queue, Call.Builder call, boolean isWrite, CallOptions options) {
     long deadlineNanos = loop.nanoTime() + options.timeoutNanos();
     TraceParent trace = options.retryPolicy().traceParent();
     if (trace != null) {
       call.setTraceparent(trace.parent()).setTracestate(trace.state());
     }
-    PendingCall pending = new PendingCall(call.build(), command, options.identity(), deadlineNanos);
+    PendingCall pending = new PendingCall(call.build(), isWrite, options.identity(), deadlineNanos);
     loop.execute(() -> queues.computeIfAbsent(queue, this::newQueue).add(pending));
     return pending.answer;
   }

@@ -80,8 +80,8 @@ public final class CallFormat {
                   .setNamesOnly(scan.namesOnly())
                   .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
-      case KvRequest.Probe unused -> throw unsupported(request);
-      case KvRequest.DueKeys unused -> throw unsupported(request);
+      case KvRequest.WriteProbe unused -> throw unsupported(request);
+      case KvRequest.ExpiredFieldKeys unused -> throw unsupported(request);
       case KvRequest.Count unused -> throw unsupported(request);
       case KvRequest.Sizes unused -> throw unsupported(request);
     };
@@ -128,7 +128,7 @@ public final class CallFormat {
       case TXN -> transaction(call.getTxn().getOpsList());
       case GET ->
           KvRequest.Read.ofValue(
-              call.getGet().toByteArray(), KvRequest.INLINE_BYTES, consistency(call));
+              call.getGet().toByteArray(), KvRequest.SMALL_RESPONSE_BYTES, consistency(call));
       case SCAN -> {
         ScanKeys scan = call.getScan();
         if (scan.hasSlots()) {

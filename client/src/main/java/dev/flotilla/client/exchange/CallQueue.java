@@ -193,7 +193,7 @@ final class CallQueue {
    * full.
    */
   private boolean assignSequenceNumber(PendingCall call) {
-    if (call.command && call.identity == null) {
+    if (call.isWrite && call.identity == null) {
       call.identity = session.begin();
       call.numberedByQueue = call.identity != null;
       return call.numberedByQueue;

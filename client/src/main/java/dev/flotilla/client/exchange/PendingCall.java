@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class PendingCall {
   final CompletableFuture<Answer> answer = new CompletableFuture<>();
-  final boolean command;
+  final boolean isWrite;
   final long deadlineNanos;
   final int bytes;
   private final Call call;
@@ -43,10 +43,10 @@ final class PendingCall {
    */
   private int failedOp = -1;
 
-  PendingCall(Call call, boolean command, @Nullable CallerIdentity identity, long deadlineNanos) {
+  PendingCall(Call call, boolean isWrite, @Nullable CallerIdentity identity, long deadlineNanos) {
     this.call = call;
-    this.command = command;
-    this.identity = command ? identity : null;
+    this.isWrite = isWrite;
+    this.identity = isWrite ? identity : null;
     this.deadlineNanos = deadlineNanos;
     this.bytes = call.getSerializedSize();
   }
@@ -70,7 +70,7 @@ final class PendingCall {
 
   void attemptFailed(FailureCode newCode, boolean outcomeUnknown, String newReason) {
     inFlight = false;
-    maybeApplied |= outcomeUnknown && command;
+    maybeApplied |= outcomeUnknown && isWrite;
     code = newCode;
     reason = newReason;
     failedOp = -1;

@@ -59,7 +59,7 @@ public final class RemoteWatch {
           } catch (InterruptedException closed) {
             Thread.currentThread().interrupt();
           } finally {
-            listener.ended();
+            listener.onEnded();
           }
         });
   }
@@ -83,7 +83,7 @@ public final class RemoteWatch {
       }
     } catch (ExchangeException e) {
       if (!e.code.retryable()) {
-        listener.lost(e.reason());
+        listener.onChangesLost(e.reason());
         return true;
       }
       balancers.failOver(balancer);
@@ -113,28 +113,28 @@ public final class RemoteWatch {
   /** Waits until the listener is ready. Returns false if the listener wants no more events. */
   private boolean awaitListener() throws InterruptedException {
     resumed.drainPermits();
-    while (!listener.isReady() && listener.isPermitted()) {
+    while (!listener.isReady() && listener.mayContinue()) {
       if (resumed.tryAcquire(1, TimeUnit.SECONDS)) {
         resumed.drainPermits();
       }
     }
-    return listener.isPermitted();
+    return listener.mayContinue();
   }
 
   /** Passes an update to the listener, and returns whether more can follow. */
   private boolean deliver(WatchUpdate update) throws IOException {
     // "Loss" is the reason why further changes cannot be delivered.
     if (!update.getLoss().isEmpty()) {
-      listener.lost(update.getLoss());
+      listener.onChangesLost(update.getLoss());
       return false;
     }
     WatchPosition position =
         WatchPosition.parse(update.getPosition())
             .orElseThrow(() -> new IOException("the position cannot be read"));
     if (update.getChangesCount() == 0) {
-      listener.reached(position);
+      listener.onProgress(position);
     } else {
-      listener.changed(update.getChangesList(), position);
+      listener.onChanges(update.getChangesList(), position);
     }
     return true;
   }

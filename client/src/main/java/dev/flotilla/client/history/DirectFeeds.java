@@ -22,12 +22,12 @@ public record DirectFeeds(
 
   @Override
   public Subscription subscribe(
-      int group, KeyInterval keys, long from, MvccAnswer.Read state, Subscriber subscriber) {
+      int group, KeyInterval keys, long from, MvccAnswer.Read groupState, Subscriber subscriber) {
     Poller poller =
         new Poller(
             new HistoryReader(service, group, options, filter),
             keys,
-            Cursor.after(state).at(from),
+            Cursor.after(groupState).at(from),
             subscriber);
     loop.execute(poller::resume);
     return poller;

@@ -14,13 +14,28 @@ import dev.flotilla.proto.mvcc.v1.ReadEvents;
  */
 public record EventFilter(
     int omitTypes, boolean omitValues, boolean onlyRemovals, boolean withNotes) {
-  public static final EventFilter NONE = new EventFilter(0, false, false, false);
+  public static final EventFilter NONE =
+      new EventFilter(
+          /* omitTypes= */ 0,
+          /* omitValues= */ false,
+          /* onlyRemovals= */ false,
+          /* withNotes= */ false);
 
   /** Selects the deletes and expiries of keys of all types. */
-  public static final EventFilter REMOVALS = new EventFilter(0, true, true, false);
+  public static final EventFilter REMOVALS =
+      new EventFilter(
+          /* omitTypes= */ 0,
+          /* omitValues= */ true,
+          /* onlyRemovals= */ true,
+          /* withNotes= */ false);
 
   /** Selects all events, including notes and expiry changes, without values. */
-  public static final EventFilter NOTES = new EventFilter(0, true, false, true);
+  public static final EventFilter NOTES =
+      new EventFilter(
+          /* omitTypes= */ 0,
+          /* omitValues= */ true,
+          /* onlyRemovals= */ false,
+          /* withNotes= */ true);
 
   /** Returns a filter for the changes of keys of these types, without values. */
   public static EventFilter ofTypes(ValueType... types) {
@@ -31,7 +46,8 @@ public record EventFilter(
     for (ValueType type : types) {
       omitted &= ~(1 << type.getNumber());
     }
-    return new EventFilter(omitted, true, false, false);
+    return new EventFilter(
+        omitted, /* omitValues= */ true, /* onlyRemovals= */ false, /* withNotes= */ false);
   }
 
   /**

@@ -16,7 +16,7 @@ public interface Feeds {
    *
    * @param from the first log index to deliver
    * @param state the group's newest and oldest revision, as returned for {@link
-   *     HistoryReader#STATE}
+   *     HistoryReader#REVISION_RANGE_QUERY}
    */
   Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Subscriber subscriber);

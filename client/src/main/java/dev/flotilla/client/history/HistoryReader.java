@@ -32,7 +32,7 @@ public record HistoryReader(
    * The query for a group's newest and oldest revision. The response is small. {@code followsMoves}
    * declares that the reader handles slot migrations.
    */
-  public static final Query STATE =
+  public static final Query REVISION_RANGE_QUERY =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();
 
   /**
@@ -102,7 +102,8 @@ public record HistoryReader(
     }
     return service
         .execute(
-            new MvccRequest.Read(group, STATE, Consistency.STALE, from.index + 1, false),
+            new MvccRequest.Read(
+                group, REVISION_RANGE_QUERY, Consistency.STALE, from.index + 1, false),
             pollOptions)
         .thenCompose(answer -> {
           if (!(answer instanceof MvccAnswer.Read state)

@@ -65,33 +65,33 @@ public final class KeyWatch {
      *     key's revision
      * @param position the position from which a later watch resumes after these changes
      */
-    void changed(List<Event> changes, WatchPosition position);
+    void onChanges(List<Event> changes, WatchPosition position);
 
     /** Reports that all changes up to this position have been delivered. */
-    void reached(WatchPosition position);
+    void onProgress(WatchPosition position);
 
     /**
-     * Reports that some changes cannot be delivered. {@link #missed} follows when all groups have
-     * reported their current positions.
+     * Reports that some changes cannot be delivered. {@link #onResumedAfterLoss} follows when all
+     * groups have reported their current positions.
      */
-    default void lost(String reason) {}
+    default void onChangesLost(String reason) {}
 
     /**
      * Reports that changes before this position are lost. To recover, the client lists the keys
      * again and applies the changes that follow.
      */
-    void missed(WatchPosition position);
+    void onResumedAfterLoss(WatchPosition position);
 
     /**
      * Returns whether the watch may continue, which requires that the caller may still read the
      * keys. Checked before each delivery, and when idle.
      */
-    default boolean isPermitted() {
+    default boolean mayContinue() {
       return true;
     }
 
     /** Reports that the watch has ended because of shutdown, a failure or a revoked permission. */
-    void ended();
+    void onEnded();
   }
 
   private final KeyWatches watches;
@@ -196,8 +196,8 @@ public final class KeyWatch {
    */
   private void reportLoss(String reason) {
     if (positionQuery == null && !closed) {
-      var unused = findPosition(() -> listener.missed(position()));
-      listener.lost(reason);
+      var unused = findPosition(() -> listener.onResumedAfterLoss(position()));
+      listener.onChangesLost(reason);
     }
   }
 
@@ -328,7 +328,7 @@ public final class KeyWatch {
 
     @Override
     public void onEvents(List<Event> events, long next) {
-      if (!listener.isPermitted()) {
+      if (!listener.mayContinue()) {
         fail();
         return;
       }
@@ -347,7 +347,7 @@ public final class KeyWatch {
         }
       }
       if (!changes.isEmpty()) {
-        listener.changed(changes, position());
+        listener.onChanges(changes, position());
       } else if (marker == null) {
         // Even a client without changes needs a position past the migration's source before that
         // group is removed.
@@ -445,7 +445,7 @@ public final class KeyWatch {
    */
   private void report() {
     if (begun && !closed && positionQuery == null && !positions.containsValue(NOT_BEGUN)) {
-      listener.reached(position());
+      listener.onProgress(position());
     }
   }
 
@@ -453,7 +453,7 @@ public final class KeyWatch {
     if (closed) {
       return;
     }
-    if (!listener.isPermitted()) {
+    if (!listener.mayContinue()) {
       fail();
       return;
     }
@@ -529,7 +529,7 @@ public final class KeyWatch {
   void fail() {
     if (!closed) {
       end();
-      listener.ended();
+      listener.onEnded();
     }
   }
 

@@ -42,7 +42,7 @@ public final class KeyWatches implements AutoCloseable {
   // Confined to the event loop.
   private final Set<KeyWatch> open = new LinkedHashSet<>();
   private List<Integer> groups = List.of();
-  private int movedGroups;
+  private int migratedGroupCount;
   private boolean closed;
 
   /**
@@ -181,7 +181,9 @@ public final class KeyWatches implements AutoCloseable {
 
   private CompletableFuture<MvccAnswer> readState(int group, CallOptions call) {
     return service.execute(
-        new MvccRequest.Read(group, HistoryReader.STATE, Consistency.LINEARIZABLE, 0, false), call);
+        new MvccRequest.Read(
+            group, HistoryReader.REVISION_RANGE_QUERY, Consistency.LINEARIZABLE, 0, false),
+        call);
   }
 
   Layout layout() {
@@ -191,9 +193,9 @@ public final class KeyWatches implements AutoCloseable {
   private void onLayout(Layout layout) {
     // The count reveals a group that was created and removed between two layouts.
     int moved = layout.slots().groupEpochs().size();
-    if (!layout.kvGroups().equals(groups) || moved != movedGroups) {
+    if (!layout.kvGroups().equals(groups) || moved != migratedGroupCount) {
       groups = layout.kvGroups();
-      movedGroups = moved;
+      migratedGroupCount = moved;
       List.copyOf(open).forEach(KeyWatch::followLayout);
     }
   }

@@ -11,7 +11,7 @@ public final class PhaseTimer implements RetryPolicy {
   private final long[] nanos = new long[PHASE_COUNT];
   private LatencyPhase current;
   private long sinceNanos;
-  private int restarts;
+  private int retries;
   private int group;
 
   public PhaseTimer(LatencyPhase first, long nowNanos) {
@@ -23,7 +23,7 @@ public final class PhaseTimer implements RetryPolicy {
   public synchronized PhaseTimer copy() {
     PhaseTimer copy = new PhaseTimer(current, sinceNanos);
     System.arraycopy(nanos, 0, copy.nanos, 0, PHASE_COUNT);
-    copy.restarts = restarts;
+    copy.retries = retries;
     copy.group = group;
     return copy;
   }
@@ -50,7 +50,7 @@ public final class PhaseTimer implements RetryPolicy {
 
   @Override
   public synchronized void onRetry() {
-    restarts++;
+    retries++;
   }
 
   private void charge(LatencyPhase phase, long untilNanos) {
@@ -67,8 +67,8 @@ public final class PhaseTimer implements RetryPolicy {
     return all;
   }
 
-  public synchronized int restarts() {
-    return restarts;
+  public synchronized int retries() {
+    return retries;
   }
 
   /** Returns the group that the operation last waited for, or 0 if there is none. */

@@ -8,24 +8,28 @@ import java.time.Duration;
  * @param defaultTimeout the default timeout, which is also the longest allowed
  * @param maxInFlightPerGroup the limit beyond which requests to a group are rejected immediately,
  *     so that a group without a leader does not exhaust the balancer
- * @param retryReserve the capacity of the retry budget's token bucket, which bounds a burst of
+ * @param maxRetryTokens the capacity of the retry budget's token bucket, which bounds a burst of
  *     retries
  */
 public record RouterOptions(
-    Duration defaultTimeout, int maxInFlightPerGroup, int maxAttempts, int retryReserve) {
+    Duration defaultTimeout, int maxInFlightPerGroup, int maxAttempts, int maxRetryTokens) {
   public static RouterOptions defaults() {
-    return new RouterOptions(Duration.ofSeconds(5), 4_096, 16, 1_000);
+    return new RouterOptions(
+        Duration.ofSeconds(5),
+        /* maxInFlightPerGroup= */ 4_096,
+        /* maxAttempts= */ 16,
+        /* maxRetryTokens= */ 1_000);
   }
 
   public RouterOptions withDefaultTimeout(Duration timeout) {
-    return new RouterOptions(timeout, maxInFlightPerGroup, maxAttempts, retryReserve);
+    return new RouterOptions(timeout, maxInFlightPerGroup, maxAttempts, maxRetryTokens);
   }
 
   public RouterOptions withMaxInFlightPerGroup(int max) {
-    return new RouterOptions(defaultTimeout, max, maxAttempts, retryReserve);
+    return new RouterOptions(defaultTimeout, max, maxAttempts, maxRetryTokens);
   }
 
-  public RouterOptions withRetries(int attempts, int reserve) {
-    return new RouterOptions(defaultTimeout, maxInFlightPerGroup, attempts, reserve);
+  public RouterOptions withRetries(int attempts, int tokens) {
+    return new RouterOptions(defaultTimeout, maxInFlightPerGroup, attempts, tokens);
   }
 }

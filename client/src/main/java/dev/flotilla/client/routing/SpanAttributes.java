@@ -14,17 +14,17 @@ public final class SpanAttributes {
    * Returns the attributes in a map to which the caller may add strings, longs and doubles.
    *
    * @param nanos the time spent in each phase of the operation, or an empty map if it is unknown
-   * @param restarts the number of retries
+   * @param retries the number of retries
    */
   public static Map<String, Object> of(
-      String operation, Map<LatencyPhase, Long> nanos, int restarts) {
+      String operation, Map<LatencyPhase, Long> nanos, int retries) {
     Map<String, Object> attributes = new TreeMap<>();
     attributes.put("db.system.name", "flotilla");
     attributes.put("db.operation.name", operation);
     nanos.forEach(
         (phase, spent) -> attributes.put("flotilla." + phase.text() + "_ms", spent / 1e6));
-    if (restarts > 0) {
-      attributes.put("flotilla.restarts", (long) restarts);
+    if (retries > 0) {
+      attributes.put("flotilla.restarts", (long) retries);
     }
     return attributes;
   }

@@ -103,7 +103,7 @@ class PerGroupReadTest extends TxnScene {
     var unused = loose(withParts(X, 9), withParts(Y, 8));
 
     assertThat(limitOf(take("query", 1))).isEqualTo(TxnLimits.MAX_BYTES);
-    assertThat(limitOf(take("query", 2))).isEqualTo(KvRequest.INLINE_BYTES);
+    assertThat(limitOf(take("query", 2))).isEqualTo(KvRequest.SMALL_RESPONSE_BYTES);
   }
 
   private Step commitAfterLocks() {

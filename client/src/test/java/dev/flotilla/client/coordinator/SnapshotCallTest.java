@@ -143,7 +143,7 @@ class SnapshotCallTest extends TxnScene {
 
     assertThat(Stream.of(small, large))
         .extracting(step -> step.query().getSnapshot().getPart().getMaxValueBytes())
-        .containsExactly(KvRequest.INLINE_BYTES, TxnLimits.MAX_BYTES);
+        .containsExactly(KvRequest.SMALL_RESPONSE_BYTES, TxnLimits.MAX_BYTES);
     assertThat(((KvAnswer.Committed) answer.join()).answer(0, get(X)))
         .isInstanceOfSatisfying(
             KvAnswer.Found.class, found -> assertThat(found.valueBytes()).isEqualTo(20_000));

@@ -49,7 +49,7 @@ public final class BackupRecords {
    * The hard limit on targets. A target that still expects backups is never evicted, because that
    * would silence its alerts.
    */
-  static final int MAX_WATCHED_TARGETS = 64;
+  static final int HARD_MAX_TARGETS = 64;
 
   /** Backups within this time of a target's first backup do not count as a recurring schedule. */
   private static final long MIN_SCHEDULE_SPAN_MILLIS = 3_600_000;
@@ -238,7 +238,7 @@ public final class BackupRecords {
             .orElse(0);
     boolean isRecurring =
         backupMillis > last && last > 1 && backupMillis - first >= MIN_SCHEDULE_SPAN_MILLIS;
-    boolean samePoint =
+    boolean sameRestorePoint =
         target.getProgress().getRestorableMillis() == old.getProgress().getRestorableMillis();
     return target.toBuilder()
         .setFirstBackupMillis(first)
@@ -246,7 +246,7 @@ public final class BackupRecords {
         .setBackupAheadMillis(
             backupMillis == last ? old.getBackupAheadMillis() : context.aheadMillis())
         .setRestorableAheadMillis(
-            samePoint ? old.getRestorableAheadMillis() : context.aheadMillis())
+            sameRestorePoint ? old.getRestorableAheadMillis() : context.aheadMillis())
         .build();
   }
 
@@ -258,7 +258,7 @@ public final class BackupRecords {
       throw new NotTheWriterException(MAX_TARGETS + " other targets are being written");
     }
     long newest = all.stream().mapToLong(it -> it.getProgress().getBackupMillis()).max().orElse(0);
-    Predicate<TargetRecord> isWatched =
+    Predicate<TargetRecord> expectsBackups =
         target ->
             target.getProgress().getContinuous()
                 || target.getBackupIntervalMillis() > 0
@@ -266,12 +266,12 @@ public final class BackupRecords {
     Optional<String> longestIdle =
         new TreeMap<>(record.getTargetsMap())
             .entrySet().stream()
-                .filter(target -> isIdle.and(isWatched.negate()).test(target.getValue()))
+                .filter(target -> isIdle.and(expectsBackups.negate()).test(target.getValue()))
                 .min(
                     Comparator.comparingLong(
                         target -> target.getValue().getWriter().getExpiresAtMillis()))
                 .map(Map.Entry::getKey);
-    if (longestIdle.isEmpty() && all.size() >= MAX_WATCHED_TARGETS) {
+    if (longestIdle.isEmpty() && all.size() >= HARD_MAX_TARGETS) {
       throw new NotTheWriterException(
           "backups are expected in "
               + all.size()

@@ -52,7 +52,7 @@ public final class CutCoordinator {
   private final CutCalls calls;
   private final StateStore store;
   private final RouterEnvironment environment;
-  private final HoldLimit limit = new HoldLimit();
+  private final HoldLimit holdTimeout = new HoldLimit();
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile long notBeforeNanos;
 
@@ -70,7 +70,7 @@ public final class CutCoordinator {
    * release.
    */
   public int holdLimitMillis() {
-    return limit.millis();
+    return holdTimeout.millis();
   }
 
   /**
@@ -105,7 +105,7 @@ public final class CutCoordinator {
   private static Cut requireSameGroups(Cut cut, ClusterState before, ClusterState after) {
     // The specs (desired states) also list removed groups, and so reveal one that came and went.
     if (!before.groups().keySet().equals(after.groups().keySet())
-        || !before.specs().keySet().equals(after.specs().keySet())) {
+        || !before.groupSpecs().keySet().equals(after.groupSpecs().keySet())) {
       throw new CutFailedException("a group was added or removed during the cut");
     }
     return cut;
@@ -139,7 +139,7 @@ public final class CutCoordinator {
       requireAllLeaders(leaders);
       SortedSet<Integer> nodes = new TreeSet<>();
       leaders.values().forEach(leader -> nodes.add(leader.node()));
-      int limitMillis = limit.millis();
+      int limitMillis = holdTimeout.millis();
       long startedNanos = environment.ticker().nanoTime();
       return requestHolds(nodes, limitMillis)
           .thenCompose(held -> {
@@ -190,7 +190,7 @@ public final class CutCoordinator {
           cut.setLabelMillis(answer.getGroupMillis());
         }
       });
-      limit.onCutSucceeded(roundMillis);
+      holdTimeout.onCutSucceeded(roundMillis);
       return cut.build();
     }
 
@@ -198,8 +198,8 @@ public final class CutCoordinator {
       String name = layout(group).getName();
       // The hold timed out before its release, so the leader accepted writes again.
       if (verdict == Verdict.VERDICT_LOG_GREW) {
-        String reason = name + " released itself after " + limit.millis() + " ms";
-        limit.onHoldExpired(roundMillis);
+        String reason = name + " released itself after " + holdTimeout.millis() + " ms";
+        holdTimeout.onHoldExpired(roundMillis);
         throw new CutFailedException(reason);
       }
       if (verdict != Verdict.VERDICT_CONFIRMED) {

@@ -77,7 +77,7 @@ public final class BalancerMembership implements AutoCloseable {
   private final Predicate<String> isHostUnresponsive;
   private final RouterEnvironment environment;
   private final LongSupplier wallMillis;
-  private final Executor serial;
+  private final Executor timerExecutor;
   private final PeriodicTask task;
   private final List<Consumer<MasterSwitch>> listeners = new CopyOnWriteArrayList<>();
 
@@ -121,7 +121,7 @@ public final class BalancerMembership implements AutoCloseable {
     this.isHostUnresponsive = isHostUnresponsive;
     this.environment = environment;
     this.wallMillis = wallMillis;
-    this.serial = work -> environment.timer().after(0, work);
+    this.timerExecutor = work -> environment.timer().after(0, work);
     this.task = environment.task("registration");
     this.renewedNanos = now();
     this.rebalanceUntilNanos = renewedNanos;
@@ -133,8 +133,8 @@ public final class BalancerMembership implements AutoCloseable {
    */
   public void start() {
     rosterWatch =
-        meta.follow(BalancerRoster.PREFIX, copy -> serial.execute(() -> updateRoster(copy)));
-    serial.execute(this::tick);
+        meta.follow(BalancerRoster.PREFIX, copy -> timerExecutor.execute(() -> updateRoster(copy)));
+    timerExecutor.execute(this::tick);
   }
 
   /** Adds a listener, which is called after {@link #master} has changed and must not block. */
@@ -228,7 +228,8 @@ public final class BalancerMembership implements AutoCloseable {
     if (lease != 0) {
       // A renewal does not wait for the previous one, which may be stuck on an unresponsive leader.
       var _ =
-          task.start(() -> meta.renewLease(lease).thenComposeAsync(this::onLeaseRenewed, serial));
+          task.start(
+              () -> meta.renewLease(lease).thenComposeAsync(this::onLeaseRenewed, timerExecutor));
     }
     reconcile();
   }
@@ -266,7 +267,7 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   private CompletableFuture<Void> refresh() {
-    return meta.getAll(BalancerRoster.PREFIX).thenAcceptAsync(this::updateRoster, serial);
+    return meta.getAll(BalancerRoster.PREFIX).thenAcceptAsync(this::updateRoster, timerExecutor);
   }
 
   private void updateRoster(MetaCopy copy) {
@@ -318,7 +319,7 @@ public final class BalancerMembership implements AutoCloseable {
   /** Starts a write. If the write fails, the next tick recomputes what to write. */
   private void write(Supplier<CompletableFuture<?>> commit) {
     pendingWrite = task.start(() -> commit.get().thenCompose(_ -> refresh()));
-    var _ = pendingWrite.thenRunAsync(this::reconcile, serial);
+    var _ = pendingWrite.thenRunAsync(this::reconcile, timerExecutor);
   }
 
   private CompletableFuture<?> register() {
@@ -334,7 +335,7 @@ public final class BalancerMembership implements AutoCloseable {
               renewedNanos = now();
               return meta.commit(changes().register(granted));
             },
-            serial);
+            timerExecutor);
   }
 
   /**
@@ -373,7 +374,7 @@ public final class BalancerMembership implements AutoCloseable {
   public CompletableFuture<Boolean> leave() {
     stopping = true;
     return CompletableFuture.allOf()
-        .thenComposeAsync(_ -> pendingWrite.handle((_, _) -> changes()), serial)
+        .thenComposeAsync(_ -> pendingWrite.handle((_, _) -> changes()), timerExecutor)
         .thenCompose(changes ->
             changes.isRegistered()
                 ? commit(RosterChanges::leave, MAX_ATTEMPTS)

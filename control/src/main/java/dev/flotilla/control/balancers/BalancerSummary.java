@@ -25,7 +25,7 @@ public record BalancerSummary(
   public static final String DOWN = "down";
   public static final String STOPPED = "stopped";
 
-  public boolean runs() {
+  public boolean running() {
     return state.equals(UP);
   }
 

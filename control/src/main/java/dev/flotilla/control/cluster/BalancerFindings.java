@@ -14,7 +14,7 @@ final class BalancerFindings {
   private BalancerFindings() {}
 
   static List<Finding> of(List<BalancerSummary> balancers) {
-    boolean anyRunning = balancers.stream().anyMatch(BalancerSummary::runs);
+    boolean anyRunning = balancers.stream().anyMatch(BalancerSummary::running);
     return balancers.stream()
         .filter(each -> each.hasFailed() || !anyRunning)
         .map(each -> finding(each, anyRunning))

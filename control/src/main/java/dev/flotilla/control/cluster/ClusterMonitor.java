@@ -33,8 +33,8 @@ public final class ClusterMonitor {
   private final ClusterAdmin admin;
   private final LongSupplier wallMillis;
   private final Duration timeout;
-  private final boolean stateHash;
-  private final IntFunction<String> names;
+  private final boolean includeStateHash;
+  private final IntFunction<String> fallbackNames;
 
   // Guarded by this.
   private final Map<String, Long> lastEventNumbers = new HashMap<>();
@@ -45,29 +45,29 @@ public final class ClusterMonitor {
    * Creates a monitor.
    *
    * @param timeout the timeout for one poll of all nodes
-   * @param stateHash whether replicas compute their state hash, which reads the whole state
+   * @param includeStateHash whether replicas compute their state hash, which reads the whole state
    */
   public ClusterMonitor(
-      ClusterAdmin admin, LongSupplier wallMillis, Duration timeout, boolean stateHash) {
-    this(admin, wallMillis, timeout, stateHash, ClusterViewBuilder.NAMES_BY_ID);
+      ClusterAdmin admin, LongSupplier wallMillis, Duration timeout, boolean includeStateHash) {
+    this(admin, wallMillis, timeout, includeStateHash, ClusterViewBuilder.NAMES_BY_ID);
   }
 
   /**
    * Creates a monitor with custom fallback names.
    *
-   * @param names maps the id of a node that has never responded to its name
+   * @param fallbackNames maps the id of a node that has never responded to its name
    */
   public ClusterMonitor(
       ClusterAdmin admin,
       LongSupplier wallMillis,
       Duration timeout,
-      boolean stateHash,
-      IntFunction<String> names) {
-    this.names = names;
+      boolean includeStateHash,
+      IntFunction<String> fallbackNames) {
+    this.fallbackNames = fallbackNames;
     this.admin = admin;
     this.wallMillis = wallMillis;
     this.timeout = timeout;
-    this.stateHash = stateHash;
+    this.includeStateHash = includeStateHash;
   }
 
   /**
@@ -148,7 +148,7 @@ public final class ClusterMonitor {
 
   private synchronized StatusRequest request(String address) {
     return StatusRequest.newBuilder()
-        .setStateHash(stateHash)
+        .setStateHash(includeStateHash)
         .setEventsAfter(lastEventNumbers.getOrDefault(address, 0L))
         .build();
   }
@@ -163,7 +163,7 @@ public final class ClusterMonitor {
       }
     });
     lastView =
-        new ClusterViewBuilder(lastView, wallMillis.getAsLong(), known, answers, names)
+        new ClusterViewBuilder(lastView, wallMillis.getAsLong(), known, answers, fallbackNames)
             .view(groupsThatTookWrites::contains);
     lastView.groups().stream()
         .filter(ClusterView.Group::acceptsWrites)

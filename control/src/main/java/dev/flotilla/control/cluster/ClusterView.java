@@ -175,7 +175,7 @@ public record ClusterView(
   }
 
   private static GroupState stateOf(Group group, ClusterState state) {
-    return state.specs().getOrDefault(group.id(), GroupSpec.getDefaultInstance()).getState();
+    return state.groupSpecs().getOrDefault(group.id(), GroupSpec.getDefaultInstance()).getState();
   }
 
   /** Returns the group's desired state, or empty without an {@link #overview}. */

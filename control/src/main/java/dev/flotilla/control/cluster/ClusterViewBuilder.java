@@ -33,25 +33,25 @@ final class ClusterViewBuilder {
 
   private final ClusterView previous;
   private final long atMillis;
-  private final IntFunction<String> names;
-  private final Map<Integer, GroupView> known = new TreeMap<>();
+  private final IntFunction<String> fallbackNames;
+  private final Map<Integer, GroupView> knownGroups = new TreeMap<>();
 
   /** The node ids by address, collected from group memberships and the previous view. */
   private final Map<String, Integer> idsByAddress = new HashMap<>();
 
   private final Map<Integer, Node> nodes = new TreeMap<>();
-  private final List<Node> unidentified = new ArrayList<>();
+  private final List<Node> nodesWithoutId = new ArrayList<>();
 
   ClusterViewBuilder(
       ClusterView previous,
       long atMillis,
-      List<GroupView> known,
+      List<GroupView> knownGroups,
       Map<String, NodeAnswer> answers,
-      IntFunction<String> names) {
-    this.names = names;
+      IntFunction<String> fallbackNames) {
+    this.fallbackNames = fallbackNames;
     this.previous = previous;
     this.atMillis = atMillis;
-    known.forEach(group -> this.known.put(group.id(), group));
+    knownGroups.forEach(group -> this.knownGroups.put(group.id(), group));
     indexAddresses(answers);
     answers.forEach((address, answer) -> {
       if (answer instanceof NodeAnswer.Answered(NodeStatus status)) {
@@ -67,7 +67,7 @@ final class ClusterViewBuilder {
 
   private void indexAddresses(Map<String, NodeAnswer> answers) {
     previous.nodes().forEach(node -> idsByAddress.put(node.address(), node.id()));
-    known.values().stream()
+    knownGroups.values().stream()
         .flatMap(group -> group.members().stream())
         .forEach(member -> idsByAddress.put(member.address(), member.node()));
     answers.values().stream()
@@ -85,14 +85,15 @@ final class ClusterViewBuilder {
   private Node reachableNode(String address, NodeStatus status) {
     Node last = previous.node(status.getNode()).orElse(null);
     long since = last != null && last.answers() ? last.sinceMillis() : atMillis;
-    String name = status.getName().isEmpty() ? names.apply(status.getNode()) : status.getName();
+    String name =
+        status.getName().isEmpty() ? fallbackNames.apply(status.getNode()) : status.getName();
     return new Node(status.getNode(), name, address, true, since, "", status);
   }
 
   private void addUnreachable(String address, String reason) {
     int id = idsByAddress.getOrDefault(address, 0);
     if (id == 0) {
-      unidentified.add(neverSeenNode(0, address, address, reason));
+      nodesWithoutId.add(neverSeenNode(0, address, address, reason));
     } else {
       nodes.putIfAbsent(id, unreachableNode(id, address, reason));
     }
@@ -100,7 +101,9 @@ final class ClusterViewBuilder {
 
   private Node unreachableNode(int id, String address, String reason) {
     Node last =
-        previous.node(id).orElseGet(() -> neverSeenNode(id, names.apply(id), address, reason));
+        previous
+            .node(id)
+            .orElseGet(() -> neverSeenNode(id, fallbackNames.apply(id), address, reason));
     long since = last.answers() ? atMillis : last.sinceMillis();
     return new Node(id, last.name(), address, false, since, reason, last.status());
   }
@@ -120,12 +123,12 @@ final class ClusterViewBuilder {
    *     view
    */
   ClusterView view(IntPredicate hasAcceptedWrites) {
-    TreeSet<Integer> ids = new TreeSet<>(known.keySet());
+    TreeSet<Integer> ids = new TreeSet<>(knownGroups.keySet());
     nodes.values().stream()
         .flatMap(node -> node.status().getReplicasList().stream())
         .forEach(replica -> ids.add(replica.getGroup()));
     List<Group> groups = ids.stream().map(this::group).toList();
-    List<Node> all = new ArrayList<>(unidentified);
+    List<Node> all = new ArrayList<>(nodesWithoutId);
     all.addAll(nodes.values());
     String cluster =
         nodes.values().stream()
@@ -164,7 +167,8 @@ final class ClusterViewBuilder {
     HostedReplica leader = best != null && best.leads() ? best : null;
     ReplicaStatus newest = best == null ? ReplicaStatus.getDefaultInstance() : best.replica();
     GroupView expected =
-        known.getOrDefault(id, new GroupView(id, newest.getGroupName(), GroupKind.KV, List.of()));
+        knownGroups.getOrDefault(
+            id, new GroupView(id, newest.getGroupName(), GroupKind.KV, List.of()));
     boolean hasMembership = newest.getMembersCount() > 0;
     List<Member> members = new ArrayList<>();
     Member leading = null;
@@ -179,13 +183,13 @@ final class ClusterViewBuilder {
         leading = members.getLast();
       }
     }
-    List<Member> others = new ArrayList<>();
+    List<Member> nonMembers = new ArrayList<>();
     for (HostedReplica other : hosted.values()) {
       // A replica that was unreachable when it was removed does not know of its removal.
       State state = state(other);
-      others.add(member(other, state.isActive() ? State.REMOVED : state, false, false, leader));
+      nonMembers.add(member(other, state.isActive() ? State.REMOVED : state, false, false, leader));
     }
-    boolean changing = hasMembership && !newest.getMembershipSettled();
+    boolean membershipChanging = hasMembership && !newest.getMembershipSettled();
     Group group =
         new Group(
             id,
@@ -195,9 +199,9 @@ final class ClusterViewBuilder {
             leading,
             term,
             atMillis,
-            changing,
+            membershipChanging,
             members,
-            others);
+            nonMembers);
     return group.withSinceMillis(availabilityChangedAt(group));
   }
 
@@ -234,8 +238,8 @@ final class ClusterViewBuilder {
     return sinceContact == null ? member.node().status().getUptimeMillis() : sinceContact;
   }
 
-  private static List<MemberStatus> membership(GroupView known) {
-    return known.members().stream()
+  private static List<MemberStatus> membership(GroupView knownGroups) {
+    return knownGroups.members().stream()
         .map(member ->
             MemberStatus.newBuilder()
                 .setNode(member.node())
@@ -307,7 +311,7 @@ final class ClusterViewBuilder {
     List<ClusterEvent> events = new ArrayList<>();
     Map<Integer, String> groupNames = new HashMap<>();
     groups.forEach(group -> groupNames.put(group.id(), group.name()));
-    EventFormatter sentences = new EventFormatter(groupNames);
+    EventFormatter formatter = new EventFormatter(groupNames);
     for (Node node : nodes.values()) {
       Optional<Node> last = previous.node(node.id());
       // A node's first response is not a recovery from an outage. An empty status means that the
@@ -319,7 +323,7 @@ final class ClusterViewBuilder {
       }
       if (node.answers()) {
         node.status().getEventsList().stream()
-            .map(event -> ClusterEvent.of(node.name(), event, sentences))
+            .map(event -> ClusterEvent.of(node.name(), event, formatter))
             .flatMap(Optional::stream)
             .filter(event -> event.kind() != Kind.MASS_DELETION || !events.contains(event))
             .forEach(events::add);

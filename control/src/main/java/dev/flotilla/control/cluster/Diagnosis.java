@@ -138,10 +138,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
      * a group for sharded keys that owns no slots.
      */
     private boolean hasData(Group group) {
-      boolean hasNoCommittedData =
+      boolean ownsNoSlots =
           group.kind() == GroupKind.KV
               && view.desiredState(group).filter(wanted -> wanted.slots() == 0).isPresent();
-      return !group.isMeta() && !hasNoCommittedData;
+      return !group.isMeta() && !ownsNoSlots;
     }
 
     private void examine(Overview.RunningMove move) {

@@ -102,7 +102,7 @@ final class HealthFindings {
   private static Optional<Finding> checkAbsoluteThresholds(Node node, boolean isWarm) {
     NodeStatus status = node.status();
     // The paused share is the fraction of the node's timers that fired late.
-    if (status.getHealth().getPausedShare() >= Scores.PAUSED_FLOOR) {
+    if (status.getHealth().getPausedShare() >= Scores.PAUSED_FRACTION_THRESHOLD) {
       Phrase cause = Phrase.plain("Flotilla is often paused there or gets no CPU");
       return Optional.of(finding(node, cause, CPU_REMEDY, Runbook.NODE_DEGRADED, 0))
           .filter(_ -> isWarm);

@@ -25,7 +25,7 @@ import java.util.stream.Stream;
 public final class LayoutRefresh implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);
   private static final long FIRST_PAUSE_NANOS = 500_000_000L;
-  private static final long SEARCH_PAUSE_NANOS = 1_000_000_000L;
+  private static final long NO_LEADER_PAUSE_NANOS = 1_000_000_000L;
   private static final long MAX_PAUSE_NANOS = 10_000_000_000L;
 
   private final Router router;
@@ -109,7 +109,7 @@ public final class LayoutRefresh implements AutoCloseable {
   private long nextPauseNanos() {
     boolean metaLeaderUnknown =
         router.groups().stream().anyMatch(group -> group.isMeta() && group.leader() == null);
-    return metaLeaderUnknown ? Math.min(pauseNanos, SEARCH_PAUSE_NANOS) : pauseNanos;
+    return metaLeaderUnknown ? Math.min(pauseNanos, NO_LEADER_PAUSE_NANOS) : pauseNanos;
   }
 
   /** Fetches the layout from one node, or fails with a {@code DiscoveryException}. */

@@ -59,7 +59,7 @@ final class MaintenanceFindings {
     MaintenanceFindings all = new MaintenanceFindings(view);
     all.examineFaultTolerance();
     view.groups().forEach(all::examineTime);
-    view.backup().ifPresent(backup -> backup.getTargetsList().forEach(all::examine));
+    view.backup().ifPresent(backup -> backup.getTargetsList().forEach(all::examineBackupTarget));
     view.nodes().stream().filter(Node::answers).forEach(all::examineTasks);
     view.nodes().stream()
         .filter(Node::answers)
@@ -151,8 +151,8 @@ final class MaintenanceFindings {
         .max(Comparator.comparingLong(ReplicaStatus::getMembershipIndex))
         .stream()
         .flatMap(newest -> newest.getMembersList().stream())
-        .filter(listed -> listed.getPromote() && listed.getReplaces() == 0)
-        .flatMap(listed -> group.member(listed.getNode()).stream())
+        .filter(memberStatus -> memberStatus.getPromote() && memberStatus.getReplaces() == 0)
+        .flatMap(memberStatus -> group.member(memberStatus.getNode()).stream())
         .filter(member -> !group.voters().contains(member))
         .toList();
   }
@@ -228,7 +228,7 @@ final class MaintenanceFindings {
   }
 
   /** Reports the overdue backups and failing tasks of a target (backup storage location). */
-  private void examine(BackupTargetStatus target) {
+  private void examineBackupTarget(BackupTargetStatus target) {
     String name = target.getName();
     examineTasks("the service for " + name, target.getFailingTasksList());
     if (target.getLate()) {

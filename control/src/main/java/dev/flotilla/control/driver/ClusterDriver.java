@@ -6,7 +6,7 @@ import dev.flotilla.control.NodeCalls;
 import dev.flotilla.control.NodeReports;
 import dev.flotilla.control.health.HealthMonitor;
 import dev.flotilla.control.move.MoveOptions;
-import dev.flotilla.control.move.Mover;
+import dev.flotilla.control.move.SlotMover;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.planner.Plan;
 import dev.flotilla.control.planner.Planner;
@@ -51,17 +51,17 @@ public final class ClusterDriver implements AutoCloseable {
   private final LongSupplier wallMillis;
   private final PlacementOptions placement;
   private final GroupLifecycle groups;
-  private final LeaderMoves leaders = new LeaderMoves();
-  private final ReplicaMoves replicas;
+  private final LeaderMoves leaderMoves = new LeaderMoves();
+  private final ReplicaMoves replicaMoves;
   private final HealthMonitor health;
-  private final Mover mover;
+  private final SlotMover slotMover;
   private final QuotaEnforcer quotas;
-  private final LimitRaiser limits;
+  private final LimitRaiser valueLimitRaiser;
 
   private @Nullable ClusterState state;
   private boolean healthAssessed;
-  private boolean scheduled;
-  private boolean writing;
+  private boolean roundScheduled;
+  private boolean writeInFlight;
 
   /**
    * Creates a driver.
@@ -81,11 +81,11 @@ public final class ClusterDriver implements AutoCloseable {
     this.environment = callbacks.wrap(environment);
     this.wallMillis = moves.wallMillis();
     this.placement = placement;
-    this.replicas = new ReplicaMoves(callbacks.wrap(nodes));
-    this.mover = new Mover(this.store, callbacks.wrap(groups), this.environment, moves);
+    this.replicaMoves = new ReplicaMoves(callbacks.wrap(nodes));
+    this.slotMover = new SlotMover(this.store, callbacks.wrap(groups), this.environment, moves);
     this.quotas = new QuotaEnforcer(this.store, callbacks.wrap(groups), this.environment);
     this.groups = new GroupLifecycle(quotas);
-    this.limits = new LimitRaiser(callbacks.wrap(groups));
+    this.valueLimitRaiser = new LimitRaiser(callbacks.wrap(groups));
     this.health =
         new HealthMonitor(
             this.store,
@@ -104,11 +104,12 @@ public final class ClusterDriver implements AutoCloseable {
    */
   public void update(ClusterState next) {
     callbacks.execute(() -> {
-      if (next.level() < Levels.V0_2 || (state != null && next.revision() < state.revision())) {
+      if (next.featureLevel() < Levels.V0_2
+          || (state != null && next.revision() < state.revision())) {
         return;
       }
       state = next;
-      mover.update(next);
+      slotMover.update(next);
       quotas.update(next);
       health.update(next);
       scheduleRound();
@@ -116,14 +117,14 @@ public final class ClusterDriver implements AutoCloseable {
   }
 
   private void scheduleRound() {
-    if (healthAssessed && !scheduled) {
-      scheduled = true;
+    if (healthAssessed && !roundScheduled) {
+      roundScheduled = true;
       environment
           .timer()
           .after(
               ROUND_DELAY_NANOS,
               () -> {
-                scheduled = false;
+                roundScheduled = false;
                 reconcile();
               });
     }
@@ -132,7 +133,7 @@ public final class ClusterDriver implements AutoCloseable {
   /** Runs one reconciliation round. A round follows every state update and every health poll. */
   private void reconcile() {
     ClusterState baseState = Objects.requireNonNull(state);
-    if (writing) {
+    if (writeInFlight) {
       return;
     }
     List<CompletableFuture<?>> writes = new ArrayList<>();
@@ -141,8 +142,8 @@ public final class ClusterDriver implements AutoCloseable {
     groups
         .dueChanges(baseState, reports, nowNanos)
         .forEach(change -> writes.add(store.commit(change)));
-    limits.next(baseState).ifPresent(change -> writes.add(store.commit(change)));
-    if (baseState.level() >= Levels.V0_3 && !baseState.placement().getHasFileSettings()) {
+    valueLimitRaiser.next(baseState).ifPresent(change -> writes.add(store.commit(change)));
+    if (baseState.featureLevel() >= Levels.V0_3 && !baseState.placement().getHasFileSettings()) {
       writes.add(store.commit(withFileSettings(baseState)));
     } else {
       reconcilePlacement(baseState, reports, nowNanos).ifPresent(writes::add);
@@ -150,11 +151,11 @@ public final class ClusterDriver implements AutoCloseable {
     if (writes.isEmpty()) {
       return;
     }
-    writing = true;
+    writeInFlight = true;
     var _ =
         CompletableFuture.allOf(writes.toArray(CompletableFuture<?>[]::new))
             .whenComplete((_, failure) -> {
-              writing = false;
+              writeInFlight = false;
               if (failure != null) {
                 LOG.info("event=driver-retries why=\"{}\"", failure.getMessage());
               } else if (Objects.requireNonNull(state).revision() > baseState.revision()) {
@@ -171,7 +172,7 @@ public final class ClusterDriver implements AutoCloseable {
     Placement stored = baseState.placement().toBuilder().setHasFileSettings(true).build();
     // The "sites" setting, which lists the data centres, requires release 0.5.
     PlacementSettings fileSettings =
-        baseState.level() < Levels.V0_5
+        baseState.featureLevel() < Levels.V0_5
             ? placement.initialSettings().with("sites", "")
             : placement.initialSettings();
     return new StateChange(baseState)
@@ -191,8 +192,8 @@ public final class ClusterDriver implements AutoCloseable {
     placement.listener().onPlan(plan, baseState);
     PlacementRound round = new PlacementRound(baseState, reports, nowMillis);
     round.start(plan);
-    leaders.advance(baseState, reports, nowNanos, round);
-    replicas.advance(baseState, reports, nowNanos, round);
+    leaderMoves.advance(baseState, reports, nowNanos, round);
+    replicaMoves.advance(baseState, reports, nowNanos, round);
     round.recordTimestamps(plan);
     StateChange change = round.change();
     return change.isEmpty()

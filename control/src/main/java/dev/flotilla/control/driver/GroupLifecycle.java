@@ -34,7 +34,7 @@ final class GroupLifecycle {
   /** Returns the state changes that are due, which can be committed independently. */
   List<StateChange> dueChanges(ClusterState state, NodeReports reports, long nowNanos) {
     List<StateChange> changes = new ArrayList<>();
-    for (GroupSpec spec : state.specs().values()) {
+    for (GroupSpec spec : state.groupSpecs().values()) {
       int id = spec.getId();
       if (spec.getState() == GroupState.GROUP_STATE_FOUNDING && isServing(reports, id)) {
         changes.add(
@@ -47,7 +47,7 @@ final class GroupLifecycle {
         StateChange removal =
             new StateChange(state)
                 .requireUnchanged(StateKeys.SLOTS)
-                .requireNoWrites(StateKeys.MOVES)
+                .requireNoWrites(StateKeys.SLOT_MOVES)
                 .put(
                     spec.toBuilder()
                         .setState(GroupState.GROUP_STATE_REMOVED)
@@ -56,7 +56,7 @@ final class GroupLifecycle {
                         .build())
                 .delete(StateKeys.GROUPS + id);
         // Keep the group's evictions and rejected writes in the storage quotas' totals.
-        quotas.retireCounters(state, id, removal);
+        quotas.keepCountersOfRemovedGroup(state, id, removal);
         changes.add(removal);
       }
     }
@@ -72,7 +72,7 @@ final class GroupLifecycle {
 
   private static boolean isDrained(ClusterState state, int group) {
     return state.slots().slotCount(group) == 0
-        && state.moves().values().stream()
+        && state.slotMoves().values().stream()
             .noneMatch(move -> move.getSource() == group || move.getTarget() == group);
   }
 }

@@ -29,7 +29,7 @@ final class LeaderMoves {
    * metadata writes of one control loop iteration.
    */
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
-    for (GroupSpec spec : state.specs().values()) {
+    for (GroupSpec spec : state.groupSpecs().values()) {
       if (!spec.hasLeaderMove()) {
         pending.remove(spec.getId());
         continue;
@@ -42,9 +42,9 @@ final class LeaderMoves {
               (old, now) -> old.move.equals(move) ? old : now);
       ReplicaStatus leader = reports.leaderOf(spec.getId()).orElse(null);
       if (leader != null && leader.getTerm() > move.getTerm()) {
-        round.end(PlanStep.ofLeaderMove(spec), leader.getLeader() == move.getTo());
+        round.endStep(PlanStep.ofLeaderMove(spec), leader.getLeader() == move.getTo());
       } else if (nowNanos - transfer.sinceNanos >= TIMEOUT_NANOS) {
-        round.end(PlanStep.ofLeaderMove(spec), false);
+        round.endStep(PlanStep.ofLeaderMove(spec), false);
       }
     }
   }

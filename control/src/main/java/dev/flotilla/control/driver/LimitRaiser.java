@@ -62,7 +62,7 @@ final class LimitRaiser {
     }
     return Optional.of(
         new StateChange(state)
-            .requireNoWrites(StateKeys.SPECS) // a group that was just added has the old limit
+            .requireNoWrites(StateKeys.GROUP_SPECS) // a group that was just added has the old limit
             .put(state.settings().toBuilder().setMaxValueBytes(bytes).build())
             .delete(StateKeys.PENDING_VALUE_LIMIT));
   }

@@ -80,7 +80,7 @@ public final class NodeAgent implements AutoCloseable {
   private final Set<Integer> groupsToJoin;
   private final StateStore store;
   private final RouterEnvironment environment;
-  private final PeriodicTask rounds;
+  private final PeriodicTask roundTask;
   private final Executor serial;
   private final Backoff backoff;
 
@@ -112,7 +112,7 @@ public final class NodeAgent implements AutoCloseable {
     this.groupsToJoin = groupsToJoin;
     this.store = store;
     this.environment = environment;
-    this.rounds = environment.task("replicas");
+    this.roundTask = environment.task("replicas");
     this.serial = serial;
     this.backoff = new Backoff(FIRST_PAUSE_NANOS, MAX_PAUSE_NANOS, environment.random());
   }
@@ -168,7 +168,7 @@ public final class NodeAgent implements AutoCloseable {
     if (closed) {
       return;
     }
-    CompletableFuture<?> work = rounds.start(() -> reconcile(status));
+    CompletableFuture<?> work = roundTask.start(() -> reconcile(status));
     if (work.isCompletedExceptionally()) {
       retryLater();
     }
@@ -222,7 +222,7 @@ public final class NodeAgent implements AutoCloseable {
   private void transferLeaderships(ClusterState clusterState, NodeStatus status) {
     Set<RequestedTransfer> transfers = new LinkedHashSet<>();
     for (ReplicaStatus replica : leaderReplicas(status).toList()) {
-      GroupSpec spec = clusterState.specs().get(replica.getGroup());
+      GroupSpec spec = clusterState.groupSpecs().get(replica.getGroup());
       if (spec != null
           && spec.getLeaderMove().getFrom() == status.getNode()
           && spec.getLeaderMove().getTerm() == replica.getTerm()) {
@@ -330,7 +330,7 @@ public final class NodeAgent implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    rounds.close();
+    roundTask.close();
     stopDriver();
   }
 }

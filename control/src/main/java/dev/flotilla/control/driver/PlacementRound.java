@@ -46,7 +46,7 @@ final class PlacementRound {
   private final ClusterState state;
   private final NodeReports reports;
   private final long nowMillis;
-  private final boolean recordsCauses;
+  private final boolean storesCausesAndTimestamps;
   private final StateChange change;
   private final SortedMap<Integer, GroupSpec.Builder> specs = new TreeMap<>();
   private final List<Consumer<PlacementListener>> notifications = new ArrayList<>();
@@ -58,13 +58,13 @@ final class PlacementRound {
     this.nowMillis = Math.max(1, nowMillis);
     // A step's cause (its rule and reason) and the timestamps require the feature level
     // (cluster-wide version) of release 0.3.
-    this.recordsCauses = state.level() >= Levels.V0_3;
+    this.storesCausesAndTimestamps = state.featureLevel() >= Levels.V0_3;
     this.change =
         new StateChange(state)
-            .requireNoWrites(StateKeys.SPECS)
+            .requireNoWrites(StateKeys.GROUP_SPECS)
             .requireNoWrites(StateKeys.NODES)
             .requireNoWrites(StateKeys.HEALTH)
-            .requireUnchanged(StateKeys.RESTART)
+            .requireUnchanged(StateKeys.RESTART_PERMIT)
             .requireUnchanged(StateKeys.PLACEMENT);
   }
 
@@ -74,12 +74,12 @@ final class PlacementRound {
   private GroupSpec.@Nullable Builder edit(int group) {
     if (specs.size() < MAX_GROUPS) {
       specs.computeIfAbsent(
-          group, _ -> Objects.requireNonNull(state.specs().get(group)).toBuilder());
+          group, _ -> Objects.requireNonNull(state.groupSpecs().get(group)).toBuilder());
     }
     return specs.get(group);
   }
 
-  void end(PlanStep step, boolean done) {
+  void endStep(PlanStep step, boolean done) {
     GroupSpec.Builder spec = edit(step.group());
     if (spec == null) {
       return;
@@ -95,7 +95,7 @@ final class PlacementRound {
 
   /** Starts the steps that are due, and removes a drained node. */
   void start(Plan plan) {
-    plan.due().forEach(this::start);
+    plan.startableSteps().forEach(this::start);
     if (!plan.drained().isEmpty()) {
       NodeSpec node = Objects.requireNonNull(state.nodes().get(plan.drained().first()));
       change
@@ -116,7 +116,7 @@ final class PlacementRound {
             .setStartedAtMillis(nowMillis);
     notifications.add(listener -> listener.onStepStarted(step, state));
     if (step.rule() == PlacementRule.SHARE) {
-      changeShare(spec, step);
+      changeRingPoints(spec, step);
     } else if (step.rule().movesLeader()) {
       long term = reports.leaderOf(step.group()).map(ReplicaStatus::getTerm).orElse(0L);
       spec.setLeaderMove(
@@ -128,7 +128,7 @@ final class PlacementRound {
     } else {
       change.requireUnchanged(StateKeys.GROUPS + step.group());
       ReplicaMove.Builder move = ReplicaMove.newBuilder().setFrom(step.from()).setTo(step.to());
-      spec.setReplicaMove(recordsCauses ? move.setCause(cause) : move);
+      spec.setReplicaMove(storesCausesAndTimestamps ? move.setCause(cause) : move);
     }
   }
 
@@ -137,7 +137,7 @@ final class PlacementRound {
    * consistent-hash ring. The step completes with this write, and slots are then migrated to match
    * the ring.
    */
-  private void changeShare(GroupSpec.Builder spec, PlanStep step) {
+  private void changeRingPoints(GroupSpec.Builder spec, PlanStep step) {
     long totalBytes =
         state.ringGroups().stream().mapToLong(group -> reports.bytesOf(group.id())).sum();
     spec.clearUnevenSinceMillis()
@@ -146,8 +146,9 @@ final class PlacementRound {
                 .setPoints(step.to())
                 .setGrew(step.to() > step.from())
                 .setTotalBytes(totalBytes));
-    if (!state.movesAllowed()) {
-      change.put(ClusterLevel.newBuilder().setLevel(state.level()).setMovesAllowed(true).build());
+    if (!state.slotMigrationEnabled()) {
+      change.put(
+          ClusterLevel.newBuilder().setLevel(state.featureLevel()).setMovesAllowed(true).build());
     }
     changesRing = true;
     notifications.add(listener -> listener.onStepEnded(step, true, state));
@@ -158,11 +159,11 @@ final class PlacementRound {
    * data size became unbalanced. The latter is cleared when the size is balanced again.
    */
   void recordTimestamps(Plan plan) {
-    if (!recordsCauses) {
+    if (!storesCausesAndTimestamps) {
       return;
     }
     for (GroupLayout group : state.groups().values()) {
-      GroupSpec stored = state.specs().get(group.getId());
+      GroupSpec stored = state.groupSpecs().get(group.getId());
       if (stored == null) {
         continue;
       }
@@ -183,7 +184,7 @@ final class PlacementRound {
 
   private void recordMembershipChange(GroupSpec.Builder spec) {
     GroupLayout group = state.groups().get(spec.getId());
-    if (recordsCauses && group != null) {
+    if (storesCausesAndTimestamps && group != null) {
       spec.setMembersIndex(group.getMembers().getIndex()).setMembersChangedAtMillis(nowMillis);
     }
   }

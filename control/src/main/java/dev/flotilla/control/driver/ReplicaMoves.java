@@ -60,14 +60,14 @@ final class ReplicaMoves {
    * iteration.
    */
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
-    for (GroupSpec spec : state.specs().values()) {
+    for (GroupSpec spec : state.groupSpecs().values()) {
       if (!spec.hasReplicaMove()) {
         targetStuckSince.remove(spec.getId());
         lastRequestNanos.remove(spec.getId());
       } else if (isDone(state, spec)) {
-        round.end(PlanStep.ofReplicaMove(spec), true);
+        round.endStep(PlanStep.ofReplicaMove(spec), true);
       } else if (advance(state, reports, spec, nowNanos)) {
-        round.end(PlanStep.ofReplicaMove(spec), false);
+        round.endStep(PlanStep.ofReplicaMove(spec), false);
       }
     }
   }
@@ -106,7 +106,7 @@ final class ReplicaMoves {
     boolean timedOut =
         !targetUsable
             && nowNanos - targetStuckSince.computeIfAbsent(group, _ -> nowNanos)
-                >= PlacementSettings.of(state.placement()).targetTimeout().toNanos();
+                >= PlacementSettings.of(state.placement()).destinationTimeout().toNanos();
     boolean learner = leader.getLearnersList().contains(to);
     if (!targetIsVoter && (timedOut || (sourceRemoved && !learner))) {
       if (!learner) {

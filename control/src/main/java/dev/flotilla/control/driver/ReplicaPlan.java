@@ -60,7 +60,7 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
     node.getReplicasList().forEach(replica -> replicas.put(replica.getGroup(), replica));
     List<Open> open = new ArrayList<>();
     List<Delete> delete = new ArrayList<>();
-    for (GroupSpec spec : state.specs().values()) {
+    for (GroupSpec spec : state.groupSpecs().values()) {
       int group = spec.getId();
       ReplicaStatus replica = replicas.get(group);
       boolean wanted = groupsToJoin.contains(group) || isWanted(state, spec, node.getNode());

@@ -77,8 +77,8 @@ final class SerialCallbacks {
   GroupCalls wrap(GroupCalls groups) {
     return new GroupCalls() {
       @Override
-      public long distanceNanos() {
-        return groups.distanceNanos();
+      public long wanRttNanos() {
+        return groups.wanRttNanos();
       }
 
       @Override

@@ -82,7 +82,7 @@ public final class BalancerHeartbeats {
   }
 
   private void send() {
-    sender.collect(targets(layout.get()), settings.intervalNanos());
+    sender.collectResponses(targets(layout.get()), settings.intervalNanos());
     unresponsiveNodes =
         sender.reports().stream().filter(LinkReport::getSilent).map(LinkReport::getNode).toList();
     List<Integer> unreachable = unresponsiveNodes.stream().limit(MAX_UNREACHABLE).toList();

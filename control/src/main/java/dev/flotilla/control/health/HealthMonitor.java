@@ -121,7 +121,7 @@ public final class HealthMonitor {
     ClusterState baseState = state();
     HealthSettings current = settings.apply(baseState);
     tracker.assess(baseState, now(), current);
-    StateChange marks = tracker.markUpdates(baseState, wallMillis.getAsLong(), current);
+    StateChange marks = tracker.healthMarkChange(baseState, wallMillis.getAsLong(), current);
     if (!marks.isEmpty() && !writing) {
       CompletableFuture<OptionalLong> commit = store.commit(marks);
       writing = true;
@@ -154,7 +154,7 @@ public final class HealthMonitor {
    * changes are not logged.
    */
   private static HealthMark comparableMark(ClusterState state, int node) {
-    HealthMark mark = state.health().getOrDefault(node, HealthMark.getDefaultInstance());
+    HealthMark mark = state.healthMarks().getOrDefault(node, HealthMark.getDefaultInstance());
     return mark.toBuilder().clearBackSinceMillis().build();
   }
 

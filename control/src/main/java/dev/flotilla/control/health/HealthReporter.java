@@ -44,8 +44,8 @@ public final class HealthReporter {
   // Indexes into the totals array. The fsync histogram starts at FSYNCS.
   private static final int TIMERS = 0;
   private static final int LATE_TIMERS = 1;
-  private static final int GC = 2;
-  private static final int BUSY = 3;
+  private static final int GC_NANOS = 2;
+  private static final int LOOP_BUSY_NANOS = 3;
   private static final int REQUESTS = 4;
   private static final int FSYNCS = 5;
 
@@ -127,7 +127,7 @@ public final class HealthReporter {
 
   private void send(long activeNanos) {
     state.get().ifPresent(this::findNeighbours);
-    sender.collect(neighbours, activeNanos);
+    sender.collectResponses(neighbours, activeNanos);
     if (++ticks % IDLE_TICKS_PER_HEARTBEAT == 0 || hasLosses() || !isIdle()) {
       sender.send(_ -> LinkHeartbeat.getDefaultInstance());
     }
@@ -143,8 +143,8 @@ public final class HealthReporter {
   }
 
   private long[] readCounters() {
-    totals[GC] = counters.gcNanos();
-    totals[BUSY] = counters.loopBusyNanos();
+    totals[GC_NANOS] = counters.gcNanos();
+    totals[LOOP_BUSY_NANOS] = counters.loopBusyNanos();
     totals[REQUESTS] = counters.requests();
     for (int power = 0; power < Long.SIZE; power++) {
       totals[FSYNCS + power] = counters.fsyncs(power);
@@ -156,10 +156,11 @@ public final class HealthReporter {
    * Selects the nodes to send heartbeats to. There are none below the feature level (cluster-wide
    * version) of release 0.3, because older nodes do not support heartbeats.
    */
-  private void findNeighbours(ClusterState known) {
-    if (known.revision() != neighboursRevision && known.level() >= Levels.V0_3) {
-      neighboursRevision = known.revision();
-      SortedMap<Integer, String> all = known.addresses();
+  private void findNeighbours(ClusterState clusterState) {
+    if (clusterState.revision() != neighboursRevision
+        && clusterState.featureLevel() >= Levels.V0_3) {
+      neighboursRevision = clusterState.revision();
+      SortedMap<Integer, String> all = clusterState.addresses();
       Map<Integer, String> next = new TreeMap<>();
       Stream.concat(
               all.tailMap(self + 1).entrySet().stream(), all.headMap(self).entrySet().stream())
@@ -194,8 +195,8 @@ public final class HealthReporter {
     float timers = Math.max(RecentCounts.SAMPLES_PER_WINDOW, deltas[TIMERS]);
     return HealthReport.newBuilder()
         .setPausedShare(deltas[LATE_TIMERS] / timers)
-        .setGcShare(Math.min(1, deltas[GC] / nanos))
-        .setLoopUtilization(Math.min(1, deltas[BUSY] / nanos))
+        .setGcShare(Math.min(1, deltas[GC_NANOS] / nanos))
+        .setLoopUtilization(Math.min(1, deltas[LOOP_BUSY_NANOS] / nanos))
         .setRequestsPerSecond(deltas[REQUESTS] * 1e9f / nanos)
         .setFsyncP99Micros(p99Nanos(Arrays.copyOfRange(deltas, FSYNCS, deltas.length)) / 1_000)
         .addAllLinks(sender.reports())

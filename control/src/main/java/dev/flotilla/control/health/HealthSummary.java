@@ -19,13 +19,15 @@ public record HealthSummary(
 
   public static HealthSummary of(NodeHealth health) {
     // The mark is the node's health record in the metadata group.
-    HealthMark mark = health.mark();
+    HealthMark storedHealth = health.storedHealth();
     return new HealthSummary(
         health.score().value(),
         health.state(),
-        name(health.isRecovering() ? mark.getSymptom() : health.score().symptom()),
+        name(health.isRecovering() ? storedHealth.getSymptom() : health.score().symptom()),
         health.reason(),
-        health.isAlive() ? mark.getDegradedSinceMillis() : mark.getSilentSinceMillis());
+        health.isAlive()
+            ? storedHealth.getDegradedSinceMillis()
+            : storedHealth.getSilentSinceMillis());
   }
 
   /**

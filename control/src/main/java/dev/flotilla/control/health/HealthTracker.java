@@ -136,18 +136,21 @@ final class HealthTracker {
    * Returns the change that brings the stored health marks up to date, which may be empty. Marks
    * are stored from the feature level (cluster-wide version) of release 0.3 on.
    */
-  StateChange markUpdates(ClusterState state, long wallMillis, HealthSettings settings) {
+  StateChange healthMarkChange(ClusterState state, long wallMillis, HealthSettings settings) {
     StateChange change = new StateChange(state);
-    if (state.level() < Levels.V0_3) {
+    if (state.featureLevel() < Levels.V0_3) {
       return change;
     }
     Set<Integer> degraded = selectDegraded(state, settings);
     SortedMap<Integer, HealthMark> desired = new TreeMap<>();
-    state.health().keySet().forEach(node -> desired.put(node, HealthMark.getDefaultInstance()));
+    state
+        .healthMarks()
+        .keySet()
+        .forEach(node -> desired.put(node, HealthMark.getDefaultInstance()));
     view(state, settings)
         .nodes()
         .forEach((node, health) -> {
-          HealthMark.Builder mark = health.mark().toBuilder();
+          HealthMark.Builder mark = health.storedHealth().toBuilder();
           if (health.isAlive()) {
             markAlive(mark, wallMillis, settings);
           } else if (history(node, settings).isSuspect()) {
@@ -260,6 +263,6 @@ final class HealthTracker {
   }
 
   private static HealthMark markOf(int node, ClusterState state) {
-    return state.health().getOrDefault(node, HealthMark.getDefaultInstance());
+    return state.healthMarks().getOrDefault(node, HealthMark.getDefaultInstance());
   }
 }

@@ -33,7 +33,7 @@ public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
    * themselves.
    */
   public static HealthView fromPoll(ClusterState state, NodeReports reports) {
-    return fromPoll(state.addresses().keySet(), state.health(), reports);
+    return fromPoll(state.addresses().keySet(), state.healthMarks(), reports);
   }
 
   /**

@@ -61,7 +61,7 @@ final class HeartbeatLink {
    *
    * @param activeNanos how long the process has run since the last call, excluding pauses
    */
-  void collect(long activeNanos) {
+  void collectResponse(long activeNanos) {
     sinceResponseNanos += activeNanos;
     pendingNanos += activeNanos;
     if (pending != null && pending.isDone() && !pending.isCompletedExceptionally()) {

@@ -31,7 +31,7 @@ final class HeartbeatSender {
    * @param targets the addresses to send future heartbeats to, by node id
    * @param activeNanos how long the process has run since the last call, excluding pauses
    */
-  void collect(Map<Integer, String> targets, long activeNanos) {
+  void collectResponses(Map<Integer, String> targets, long activeNanos) {
     for (var each = links.entrySet().iterator(); each.hasNext(); ) {
       Map.Entry<Integer, HeartbeatLink> link = each.next();
       if (!link.getValue().address().equals(targets.get(link.getKey()))) {
@@ -39,7 +39,7 @@ final class HeartbeatSender {
         each.remove();
       }
     }
-    links.values().forEach(link -> link.collect(activeNanos));
+    links.values().forEach(link -> link.collectResponse(activeNanos));
     targets.forEach((node, address) ->
         links.computeIfAbsent(
             node, _ -> new HeartbeatLink(node, address, calls, ticker, settings)));

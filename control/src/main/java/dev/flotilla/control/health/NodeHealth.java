@@ -7,10 +7,10 @@ import dev.flotilla.proto.health.v1.Liveness;
  * The health of one node, which combines the failure detector's result with a performance score.
  *
  * @param score the node's current score
- * @param mark the node's health record in the metadata group; all fields are 0 or empty for a
- *     healthy node
+ * @param storedHealth the node's health record in the metadata group; all fields are 0 or empty for
+ *     a healthy node
  */
-public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
+public record NodeHealth(Liveness liveness, Score score, HealthMark storedHealth) {
   public static final NodeHealth HEALTHY =
       new NodeHealth(Liveness.LIVENESS_ALIVE, Score.PERFECT, HealthMark.getDefaultInstance());
   public static final NodeHealth SUSPECT =
@@ -34,7 +34,7 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
 
   /** Returns whether the node is marked as performing so poorly that it should lead no group. */
   public boolean isDegraded() {
-    return mark.getDegradedSinceMillis() != 0;
+    return storedHealth.getDegradedSinceMillis() != 0;
   }
 
   /** Returns whether the node is degraded and scores well again, but not yet for long enough. */
@@ -60,6 +60,8 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark mark) {
    * wrong.
    */
   public String reason() {
-    return isRecovering() ? "it is recovering; earlier " + mark.getReason() : score.reason();
+    return isRecovering()
+        ? "it is recovering; earlier " + storedHealth.getReason()
+        : score.reason();
   }
 }

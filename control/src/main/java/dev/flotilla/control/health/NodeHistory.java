@@ -83,7 +83,7 @@ final class NodeHistory {
   private boolean isStable() {
     return lastStatus != null
         && reconnectingNanos == 0
-        && lastStatus.getHealth().getPausedShare() < Scores.PAUSED_FLOOR;
+        && lastStatus.getHealth().getPausedShare() < Scores.PAUSED_FRACTION_THRESHOLD;
   }
 
   /**

@@ -31,7 +31,7 @@ public final class Scores {
    * The fraction of late timers at which a process counts as pausing. The pauses then distort the
    * node's other latency metrics.
    */
-  public static final double PAUSED_FLOOR = 0.3;
+  public static final double PAUSED_FRACTION_THRESHOLD = 0.3;
 
   private static final double MEDIAN_MULTIPLIER = 3;
 
@@ -54,7 +54,7 @@ public final class Scores {
         share -> "garbage collection pauses it " + percent(share) + " of the time");
     addMetric(
         Symptom.SYMPTOM_PROCESS_PAUSES,
-        PAUSED_FLOOR,
+        PAUSED_FRACTION_THRESHOLD,
         fromReport(HealthReport::getPausedShare),
         share -> "its process is paused or gets no CPU " + percent(share) + " of the time");
     addMetric(
@@ -112,7 +112,7 @@ public final class Scores {
   private boolean mostArePaused() {
     long paused =
         reports.nodes().values().stream()
-            .filter(status -> status.getHealth().getPausedShare() >= PAUSED_FLOOR)
+            .filter(status -> status.getHealth().getPausedShare() >= PAUSED_FRACTION_THRESHOLD)
             .count();
     return 2 * paused > reports.nodes().size();
   }

@@ -52,14 +52,14 @@ public final class LoadAggregator {
   private final SequencedMap<String, ReceivedPost> posts = new LinkedHashMap<>();
 
   private final SlowEntries slowLog = new SlowEntries();
-  private final RecentRefusals refusals;
+  private final RecentRefusals limitRefusals;
 
   private @Nullable List<HotSlotReport> hotSlots;
   private long hotSlotsNanos;
 
   public LoadAggregator(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.refusals = new RecentRefusals(nanoTime);
+    this.limitRefusals = new RecentRefusals(nanoTime);
   }
 
   public synchronized LoadPostReply post(LoadPost post) {
@@ -79,7 +79,7 @@ public final class LoadAggregator {
       }
       newestSlowId = isContiguous ? Math.max(newestSlowId, entry.getId()) : newestSlowId;
     }
-    post.getRefusalsList().forEach(refusals::add);
+    post.getRefusalsList().forEach(limitRefusals::add);
     LoadOfBalancers others = sumOtherBalancers(post.getBalancer(), LoadPost::getLatest).build();
     // A balancer that is shutting down is forgotten, so that it is not reported as missing.
     if (!post.getLeaving()) {
@@ -94,13 +94,13 @@ public final class LoadAggregator {
         .addAllReporting(others.getReportingList())
         .addAllMissing(others.getMissingList())
         .setNewestSlowId(newestSlowId)
-        .addAllRefusals(refusals.list())
+        .addAllRefusals(limitRefusals.list())
         .build();
   }
 
   public synchronized LoadOfBalancers read(LoadQuery query) {
     if (query.getOnlyRefusals()) {
-      return LoadOfBalancers.newBuilder().addAllRefusals(refusals.list()).build();
+      return LoadOfBalancers.newBuilder().addAllRefusals(limitRefusals.list()).build();
     }
     return sumOtherBalancers(query.getBalancer(), LoadPost::getWindow)
         .addAllSlow(slowLog.oldestFirst())

@@ -62,7 +62,7 @@ final class CopyPhase {
   private static final int MAX_PAGE_SCALE = 4;
 
   private final MoveContext context;
-  private final GroupSteps steps;
+  private final MoveCalls calls;
   private final Move move;
   private final AttemptLimits limits;
   private final CompletableFuture<?> slotsAvailable;
@@ -88,7 +88,7 @@ final class CopyPhase {
   CopyPhase(
       MoveContext context, Move move, AttemptLimits limits, CompletableFuture<?> slotsAvailable) {
     this.context = context;
-    this.steps = context.steps();
+    this.calls = context.calls();
     this.move = move;
     this.limits = limits;
     this.slotsAvailable = slotsAvailable;
@@ -123,17 +123,17 @@ final class CopyPhase {
             .setPage(++pages)
             .setMaxBytes(
                 isThrottled() && context.throttle().isUnderLoad(move) ? pageBytes / 4 : pageBytes);
-    return steps
+    return calls
         .query(move.getSource(), move.getId(), MoveQuery.newBuilder().setExport(export))
         .thenCompose(result ->
             sealed.isDone()
                 ? completedFuture(true)
-                : onExported(steps.requireOk(move.getSource(), result)));
+                : onExported(calls.requireOk(move.getSource(), result)));
   }
 
   private int scaleForLatency(int bytes) {
     return bytes
-        * (int) Math.min(1 + steps.distanceNanos() / ROUND_TRIP_NANOS_PER_PAGE, MAX_PAGE_SCALE);
+        * (int) Math.min(1 + calls.wanRttNanos() / ROUND_TRIP_NANOS_PER_PAGE, MAX_PAGE_SCALE);
   }
 
   /**
@@ -184,7 +184,7 @@ final class CopyPhase {
       }
     }
     long backlog = result.getBacklogBytes();
-    if (scanComplete && backlog <= scaleForLatency(context.settings().backlogBytes())) {
+    if (scanComplete && backlog <= scaleForLatency(context.settings().freezeBacklogBytes())) {
       return freeze(imported, limits.freezeNanos());
     }
     stalls = backlog < smallestBacklog ? 0 : stalls + 1;
@@ -199,11 +199,11 @@ final class CopyPhase {
   }
 
   private CompletableFuture<?> freeze(CompletableFuture<?> imported, long workNanos) {
-    long limitNanos = workNanos + SEAL_ROUND_TRIPS * steps.distanceNanos();
+    long limitNanos = workNanos + SEAL_ROUND_TRIPS * calls.wanRttNanos();
     return imported
         // Check that the metadata group is up, and that no other driver (coordinator of moves) has
         // committed or aborted the move.
-        .thenCompose(_ -> context.records().confirmUndecided(move))
+        .thenCompose(_ -> context.moveRecords().confirmUndecided(move))
         .thenCompose(undecided -> {
           if (!undecided || sealed.isDone()) {
             throw new MoveFailure("another driver has aborted the move");
@@ -219,10 +219,10 @@ final class CopyPhase {
                   limitNanos,
                   () -> sealed.completeExceptionally(MoveFailure.tooBusy(timeoutMessage)));
           Freeze.Builder freeze = Freeze.newBuilder().addAllSlots(move.getSlotsList());
-          return steps.command(
+          return calls.command(
               move.getSource(), move.getId(), MoveCommand.newBuilder().setFreeze(freeze));
         })
-        .thenApply(result -> steps.requireOk(move.getSource(), result));
+        .thenApply(result -> calls.requireOk(move.getSource(), result));
   }
 
   /** Sends the page immediately, and resends it if it arrived before the previous page. */
@@ -234,7 +234,7 @@ final class CopyPhase {
             .thenCompose(_ -> sent)
             .thenCompose(result ->
                 result.getStatus() == MoveStatus.MOVE_STATUS_OUT_OF_ORDER ? send(page) : sent)
-            .thenApply(result -> steps.requireOk(move.getTarget(), result));
+            .thenApply(result -> calls.requireOk(move.getTarget(), result));
     propagateFailure(imported);
     imports.add(imported);
     return imported;
@@ -247,7 +247,7 @@ final class CopyPhase {
   private CompletableFuture<MoveResult> send(Page page) {
     ImportPage.Builder step =
         ImportPage.newBuilder().addAllSlots(move.getSlotsList()).setPage(page);
-    return steps
+    return calls
         .command(move.getTarget(), move.getId(), MoveCommand.newBuilder().setImportPage(step))
         .thenCompose(result -> {
           if (result.getStatus() != MoveStatus.MOVE_STATUS_EARLY || sealed.isDone()) {

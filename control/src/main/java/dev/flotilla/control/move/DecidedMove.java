@@ -42,7 +42,7 @@ final class DecidedMove {
   private static final long REVERIFY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private final MoveContext context;
-  private final GroupSteps steps;
+  private final MoveCalls calls;
   private final Move move;
   private ByteString cursor = ByteString.EMPTY;
   private long digest;
@@ -51,7 +51,7 @@ final class DecidedMove {
 
   DecidedMove(MoveContext context, Move decided) {
     this.context = context;
-    this.steps = context.steps();
+    this.calls = context.calls();
     this.move = decided;
   }
 
@@ -84,7 +84,7 @@ final class DecidedMove {
         .thenCompose(_ -> {
           // Two concurrent trim loops keep the source busy while a response is in transit.
           CompletableFuture<@Nullable Void> first = trim(source);
-          return move.getKeys() > context.settings().trimRecords()
+          return move.getKeys() > context.settings().deleteBatchRecords()
               ? CompletableFuture.allOf(first, trim(source))
               : first;
         });
@@ -96,11 +96,11 @@ final class DecidedMove {
 
   private CompletableFuture<@Nullable Void> sendUntilApplied(int group, MoveCommand.Builder step) {
     return retryUntilDone(() ->
-        steps
+        calls
             .command(group, move.getId(), step)
             .thenApply(result -> {
               if (!isAlreadyDone(result)) {
-                steps.requireOk(group, result);
+                calls.requireOk(group, result);
               }
               return true;
             }));
@@ -116,14 +116,14 @@ final class DecidedMove {
    */
   private CompletableFuture<Boolean> verify() {
     int source = move.getSource();
-    return steps
-        .survey(source, move.getId(), move.getSlotsList(), cursor)
+    return calls
+        .measureSlots(source, move.getId(), move.getSlotsList(), cursor)
         .thenCompose(result -> {
           if (isAlreadyDone(result)) {
             // An earlier coordinator has already compared the digests.
             return completedFuture(true);
           }
-          digest += steps.requireOk(source, result).getDigest();
+          digest += calls.requireOk(source, result).getDigest();
           cursor = result.getNext();
           if (!cursor.isEmpty()) {
             return context.throttle().awaitBudget(move).thenApply(_ -> false);
@@ -132,19 +132,19 @@ final class DecidedMove {
             return completedFuture(true);
           }
           digest = 0;
-          report(steps.name(source) + " keeps the moved slots: they differ from what was copied");
+          report(calls.name(source) + " keeps the moved slots: they differ from what was copied");
           return context.timers().sleep(REVERIFY_DELAY_NANOS).thenApply(_ -> false);
         });
   }
 
   private CompletableFuture<@Nullable Void> trim(int group) {
-    int records = context.settings().trimRecords();
+    int records = context.settings().deleteBatchRecords();
     MoveCommand.Builder trim = newCommand().setTrim(Trim.newBuilder().setMaxRecords(records));
     return retryUntilDone(() ->
-        steps
+        calls
             .command(group, move.getId(), trim)
             .thenCompose(result ->
-                steps.requireOk(group, result).getTrimmed()
+                calls.requireOk(group, result).getTrimmed()
                     ? completedFuture(true)
                     : context.throttle().awaitBudget(move).thenApply(_ -> false)));
   }
@@ -159,7 +159,7 @@ final class DecidedMove {
           long sinceNanos = timers.nanoTime();
         };
     return Timers.repeatUntilDone(() -> {
-      if (context.records().current(move).isEmpty()) {
+      if (context.moveRecords().current(move).isEmpty()) {
         return completedFuture(true);
       }
       if (retries.failures == 0) {
@@ -186,7 +186,7 @@ final class DecidedMove {
     if (!problem.equals(reportedProblem) && pendingReport.isDone()) {
       reportedProblem = problem;
       LOG.warn("event=move-stuck id={} why=\"{}\"", move.getId(), problem);
-      pendingReport = context.records().recordProblem(move, problem);
+      pendingReport = context.moveRecords().recordProblem(move, problem);
     }
   }
 }

@@ -26,7 +26,7 @@ final class MisplacedSlots {
   MisplacedSlots(ClusterState state, SlotTable desired) {
     this.state = state;
     BitSet moving = new BitSet();
-    for (Move move : state.moves().values()) {
+    for (Move move : state.slotMoves().values()) {
       move.getSlotsList().forEach(moving::set);
     }
     for (int slot = 0; slot < Slots.COUNT; slot++) {
@@ -46,7 +46,7 @@ final class MisplacedSlots {
   }
 
   private boolean isDraining(int group) {
-    GroupSpec spec = state.specs().get(group);
+    GroupSpec spec = state.groupSpecs().get(group);
     return spec != null && spec.getState() == GroupState.GROUP_STATE_DRAINING;
   }
 

@@ -33,7 +33,7 @@ final class MoveAttempt {
   private final CompletableFuture<@Nullable Void> slotsAvailable = new CompletableFuture<>();
   private Move move;
   private AttemptLimits limits;
-  private boolean activated;
+  private boolean targetServesSlots;
 
   /** How long the slots were frozen, which blocks their requests for the handover. */
   private long pauseNanos;
@@ -43,7 +43,7 @@ final class MoveAttempt {
 
   MoveAttempt(MoveContext context, MoveListener listener, Move move, AttemptLimits limits) {
     this.context = context;
-    this.records = context.records();
+    this.records = context.moveRecords();
     this.listener = listener;
     this.move = move;
     this.limits = limits;
@@ -61,8 +61,8 @@ final class MoveAttempt {
    * Returns whether this attempt prevents other moves into the group. A target is free once it
    * serves the slots, even while the source is still deleting its copy.
    */
-  boolean occupies(int target) {
-    return move.getTarget() == target && !activated;
+  boolean occupiesTarget(int target) {
+    return move.getTarget() == target && !targetServesSlots;
   }
 
   /**
@@ -135,7 +135,7 @@ final class MoveAttempt {
     boolean committed = decided.getPhase() == MovePhase.MOVE_PHASE_COMMITTED;
     return new DecidedMove(context, decided)
         .run(() -> {
-          activated = committed;
+          targetServesSlots = committed;
           slotsAvailable.complete(null);
         })
         .thenCompose(_ -> {
@@ -146,7 +146,7 @@ final class MoveAttempt {
                     decided,
                     startNanos.getAsLong(),
                     context.throttle().isUnderLoad(decided),
-                    context.steps().distanceNanos());
+                    context.calls().wanRttNanos());
           }
           return records.end(
               decided,
@@ -181,8 +181,8 @@ final class MoveAttempt {
     return "id=%s source=%s target=%s slots=%s"
         .formatted(
             move.getId(),
-            context.steps().name(move.getSource()),
-            context.steps().name(move.getTarget()),
+            context.calls().name(move.getSource()),
+            context.calls().name(move.getTarget()),
             move.getSlotsCount());
   }
 }

@@ -1,11 +1,11 @@
 package dev.flotilla.control.move;
 
 /**
- * The settings and services shared by all moves (slot migrations) of one {@link Mover}.
+ * The settings and services shared by all moves (slot migrations) of one {@link SlotMover}.
  *
  * @param freezePermit lets only one move at a time freeze (block requests for) its slots
- * @param steps sends a move's commands to the groups
- * @param records stores each move's state in the metadata group
+ * @param calls sends a move's commands to the groups
+ * @param moveRecords stores each move's state in the metadata group
  */
 record MoveContext(
     MoveSettings settings,
@@ -13,5 +13,5 @@ record MoveContext(
     Throttle throttle,
     MoveRateEstimator rateEstimator,
     FreezePermit freezePermit,
-    GroupSteps steps,
-    MoveRecords records) {}
+    MoveCalls calls,
+    MoveRecords moveRecords) {}

@@ -3,7 +3,7 @@ package dev.flotilla.control.move;
 import java.util.function.LongSupplier;
 
 /**
- * The options of a {@link Mover}, which migrates slots between groups.
+ * The options of a {@link SlotMover}, which migrates slots between groups.
  *
  * @param wallMillis supplies the milliseconds since the Unix epoch, which are only displayed to
  *     operators and affect no decision

@@ -31,7 +31,7 @@ final class MovePreparation {
   private static final int MAX_SURVEY_STEPS = 4_096;
 
   private final MoveContext context;
-  private final GroupSteps steps;
+  private final MoveCalls calls;
   private final Move proposed;
   private List<Integer> slots;
   private ByteString cursor = ByteString.EMPTY;
@@ -46,7 +46,7 @@ final class MovePreparation {
 
   private MovePreparation(MoveContext context, Move proposed) {
     this.context = context;
-    this.steps = context.steps();
+    this.calls = context.calls();
     this.proposed = proposed;
     this.slots = proposed.getSlotsList();
   }
@@ -81,8 +81,8 @@ final class MovePreparation {
                 throw new MoveFailure(
                     "the clocks of %s and %s differ by %s ms; at most %s are allowed"
                         .formatted(
-                            steps.name(proposed.getSource()),
-                            steps.name(proposed.getTarget()),
+                            calls.name(proposed.getSource()),
+                            calls.name(proposed.getTarget()),
                             skew,
                             MAX_SKEW_MILLIS));
               }
@@ -91,14 +91,16 @@ final class MovePreparation {
   }
 
   private CompletableFuture<Long> clockOf(int group) {
-    return steps
-        .survey(group, 0, List.of(), ByteString.EMPTY)
-        .thenApply(result -> steps.requireOk(group, result).getClockMillis());
+    return calls
+        .measureSlots(group, 0, List.of(), ByteString.EMPTY)
+        .thenApply(result -> calls.requireOk(group, result).getClockMillis());
   }
 
   private CompletableFuture<Move> measure() {
     return Timers.repeatUntilDone(() ->
-            steps.survey(proposed.getSource(), 0, slots, cursor).thenCompose(this::onSurveyResult))
+            calls
+                .measureSlots(proposed.getSource(), 0, slots, cursor)
+                .thenCompose(this::onSurveyResult))
         .thenApply(_ ->
             proposed.toBuilder()
                 .clearSlots()
@@ -110,7 +112,7 @@ final class MovePreparation {
 
   private CompletableFuture<Boolean> onSurveyResult(MoveResult result) {
     long maxBytes = context.rateEstimator().maxBytes(context.throttle().isUnderLoad(proposed));
-    for (SlotSize size : steps.requireOk(proposed.getSource(), result).getSizesList()) {
+    for (SlotSize size : calls.requireOk(proposed.getSource(), result).getSizesList()) {
       if (size.getSlot() != currentSlot.getSlot()) {
         keys += currentSlot.getKeys();
         bytes += currentSlot.getBytes();

@@ -57,7 +57,7 @@ final class MoveRateEstimator {
   /** Returns the maximum size of the next move. */
   long maxBytes(boolean underLoad) {
     return underLoad
-        ? Math.min(Math.max(bytesUnderLoad, settings.firstBytes()), settings.maxBytes())
+        ? Math.min(Math.max(bytesUnderLoad, settings.firstMoveBytes()), settings.maxBytes())
         : settings.maxBytes();
   }
 

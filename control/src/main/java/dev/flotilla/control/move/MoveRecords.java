@@ -61,10 +61,10 @@ final class MoveRecords {
    * Returns the group's outgoing move, with its id (the revision at which copying began) filled in.
    */
   Optional<Move> outgoingMove(int source) {
-    return Optional.ofNullable(state().moves().get(source))
+    return Optional.ofNullable(state().slotMoves().get(source))
         .map(move ->
             move.getPhase() == MovePhase.MOVE_PHASE_COPYING
-                ? move.toBuilder().setId(state().revisionOf(StateKeys.MOVES + source)).build()
+                ? move.toBuilder().setId(state().revisionOf(StateKeys.SLOT_MOVES + source)).build()
                 : move);
   }
 
@@ -124,14 +124,14 @@ final class MoveRecords {
   }
 
   private boolean exists(int group) {
-    var spec = state().specs().get(group);
+    var spec = state().groupSpecs().get(group);
     return spec != null && spec.getState() != GroupState.GROUP_STATE_REMOVED;
   }
 
   private static void requireGroupsUnchanged(StateChange change, Move move) {
     change
-        .requireUnchanged(StateKeys.SPECS + move.getSource())
-        .requireUnchanged(StateKeys.SPECS + move.getTarget());
+        .requireUnchanged(StateKeys.GROUP_SPECS + move.getSource())
+        .requireUnchanged(StateKeys.GROUP_SPECS + move.getTarget());
   }
 
   /**
@@ -165,8 +165,8 @@ final class MoveRecords {
    * index at which the source stopped serving the slots.
    */
   private static ClusterLayout tableAfterMove(ClusterState state, Move move, long frozenIndex) {
-    long epoch = state.table().getEpoch() + 1;
-    ClusterLayout.Builder table = state.table().toBuilder().setEpoch(epoch);
+    long epoch = state.slotTableRecord().getEpoch() + 1;
+    ClusterLayout.Builder table = state.slotTableRecord().toBuilder().setEpoch(epoch);
     move.getSlotsList().forEach(slot -> table.setSlotOwners(slot, move.getTarget()));
     SortedMap<Integer, GroupEpoch> epochs = new TreeMap<>();
     table.getGroupEpochsList().forEach(group -> epochs.put(group.getGroup(), group));
@@ -213,7 +213,7 @@ final class MoveRecords {
               if (move.getPhase() == MovePhase.MOVE_PHASE_ABORTED) {
                 change.put(asWaiting(move));
               } else {
-                change.delete(StateKeys.MOVES + move.getSource());
+                change.delete(StateKeys.SLOT_MOVES + move.getSource());
               }
               state()
                   .resharding()
@@ -234,7 +234,7 @@ final class MoveRecords {
   CompletableFuture<?> deleteWaiting(Move waiting) {
     return write((_, change) -> {
       if (outgoingMove(waiting.getSource()).equals(Optional.of(waiting))) {
-        change.delete(StateKeys.MOVES + waiting.getSource());
+        change.delete(StateKeys.SLOT_MOVES + waiting.getSource());
       }
     });
   }

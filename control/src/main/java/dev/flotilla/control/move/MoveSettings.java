@@ -10,10 +10,11 @@ import java.time.Duration;
  * @param maxBytes the maximum size of a move, unless it has only one slot
  * @param parallelMoves the maximum number of concurrent moves in the cluster
  * @param pageBytes the size of a page; a quarter of this applies under load
- * @param backlogBytes the amount left to copy at or below which the slots are frozen
- * @param trimRecords the number of records deleted per log entry, at most 1,000
- * @param firstBytes the size of the first move under load; later moves grow with the measured rate
- * @param minPercent the minimum percentage of time that moves get under load, even if operators
+ * @param freezeBacklogBytes the amount left to copy at or below which the slots are frozen
+ * @param deleteBatchRecords the number of records deleted per log entry, at most 1,000
+ * @param firstMoveBytes the size of the first move under load; later moves grow with the measured
+ *     rate
+ * @param minTimePercent the minimum percentage of time that moves get under load, even if operators
  *     configure less
  * @param freezeLimit how long a first attempt may keep its slots frozen before it is aborted,
  *     unless the target has verified its copy by then
@@ -23,25 +24,33 @@ public record MoveSettings(
     long maxBytes,
     int parallelMoves,
     int pageBytes,
-    int backlogBytes,
-    int trimRecords,
-    long firstBytes,
-    int minPercent,
+    int freezeBacklogBytes,
+    int deleteBatchRecords,
+    long firstMoveBytes,
+    int minTimePercent,
     Duration freezeLimit) {
 
   public static final MoveSettings DEFAULT =
       new MoveSettings(
-          1_024, 32 << 20, 4, 256 << 10, 64 << 10, 1_000, 512 << 10, 1, Duration.ofMillis(300));
+          /* maxSlots= */ 1_024,
+          /* maxBytes= */ 32 << 20,
+          /* parallelMoves= */ 4,
+          /* pageBytes= */ 256 << 10,
+          /* freezeBacklogBytes= */ 64 << 10,
+          /* deleteBatchRecords= */ 1_000,
+          /* firstMoveBytes= */ 512 << 10,
+          /* minTimePercent= */ 1,
+          Duration.ofMillis(300));
 
   public MoveSettings {
     if (maxSlots < 1
         || maxBytes < 1
         || parallelMoves < 1
         || pageBytes < 1
-        || backlogBytes < 0
-        || trimRecords < 1
-        || firstBytes < 1
-        || minPercent < 1
+        || freezeBacklogBytes < 0
+        || deleteBatchRecords < 1
+        || firstMoveBytes < 1
+        || minTimePercent < 1
         || !freezeLimit.isPositive()) {
       throw new IllegalArgumentException("the limits of a move must be positive");
     }

@@ -42,11 +42,11 @@ final class Throttle {
   }
 
   void setFloorPercent(int percent) {
-    budget.setFloorPercent(Math.max(percent, settings.minPercent()));
+    budget.setFloorPercent(Math.max(percent, settings.minTimePercent()));
   }
 
   /** Records a group's cumulative request count, which restarts when the leader changes. */
-  void observe(int group, long requests) {
+  void recordRequestCount(int group, long requests) {
     rates.computeIfAbsent(group, _ -> new RequestRate(timers::nanoTime)).observe(requests);
   }
 
@@ -59,7 +59,7 @@ final class Throttle {
     roundTrips.clear();
   }
 
-  void recordBaseline(int group, long nanos) {
+  void recordBaselineLatency(int group, long nanos) {
     RoundTrips known = roundTrips.get(group);
     roundTrips.put(group, new RoundTrips(nanos, known == null ? nanos : known.last()));
   }

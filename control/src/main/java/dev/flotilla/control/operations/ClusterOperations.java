@@ -92,10 +92,20 @@ public final class ClusterOperations {
   public CompletableFuture<PlacementReport> placement() {
     return store
         .read()
-        .thenApply(ClusterOperations::requireLevel)
+        .thenApply(ClusterOperations::requireFeatureLevel)
         .thenCompose(
             // Nothing was changed, so the result is empty.
-            state -> report(state, new ChangeResult("", false, false, 0, 0, 0, List.of())));
+            state ->
+                report(
+                    state,
+                    new ChangeResult(
+                        "",
+                        /* dryRun= */ false,
+                        /* changed= */ false,
+                        /* slots= */ 0,
+                        /* bytes= */ 0,
+                        /* seconds= */ 0,
+                        List.of())));
   }
 
   public CompletableFuture<PlacementReport> pausePlacement(boolean paused, boolean dryRun) {
@@ -171,7 +181,9 @@ public final class ClusterOperations {
   }
 
   public CompletableFuture<LimitsReport> limits() {
-    return store.read().thenApply(state -> LimitsReport.of(requireLevel(state), "", false, false));
+    return store
+        .read()
+        .thenApply(state -> LimitsReport.of(requireFeatureLevel(state), "", false, false));
   }
 
   /**
@@ -229,7 +241,7 @@ public final class ClusterOperations {
       Function<ClusterState, CompletableFuture<PreparedChange>> prepare) {
     return store
         .read()
-        .thenCompose(state -> prepare.apply(requireLevel(state)))
+        .thenCompose(state -> prepare.apply(requireFeatureLevel(state)))
         .thenCompose(prepared -> {
           if (dryRun || prepared.change().isEmpty()) {
             return CompletableFuture.completedFuture(prepared);
@@ -249,7 +261,7 @@ public final class ClusterOperations {
   }
 
   private static ClusterState requirePlanner(ClusterState state) {
-    if (state.level() < Levels.V0_3) {
+    if (state.featureLevel() < Levels.V0_3) {
       throw RefusedChange.conflict(
           "The cluster can still go back to 0.2, so it repairs and balances nothing by itself. Once"
               + " all processes are upgraded, run flotilla upgrade finalize.");
@@ -261,8 +273,8 @@ public final class ClusterOperations {
    * Rejects the operation unless the feature level (the cluster-wide version) is at least that of
    * release 0.2.
    */
-  private static ClusterState requireLevel(ClusterState state) {
-    if (state.level() < Levels.V0_2) {
+  private static ClusterState requireFeatureLevel(ClusterState state) {
+    if (state.featureLevel() < Levels.V0_2) {
       throw RefusedChange.conflict(
           "The cluster can still go back to 0.1, which cannot follow this change. Once all"
               + " processes are upgraded, run flotilla upgrade finalize.");

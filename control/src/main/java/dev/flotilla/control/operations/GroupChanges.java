@@ -60,7 +60,9 @@ final class GroupChanges {
     this.nowMillis = nowMillis;
     // If two operators each remove one of the last two groups, only one of them may succeed.
     this.change =
-        new StateChange(state).requireNoWrites(StateKeys.SPECS).requireNoWrites(StateKeys.NODES);
+        new StateChange(state)
+            .requireNoWrites(StateKeys.GROUP_SPECS)
+            .requireNoWrites(StateKeys.NODES);
   }
 
   PreparedChange add(NewGroup request) {
@@ -98,7 +100,7 @@ final class GroupChanges {
             .setKind(kind)
             .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, request.weight()) : 0)
             // Pinning keeps rebalancing from moving replicas off the nodes that the operator chose.
-            .setPinned(!request.nodes().isEmpty() && state.level() >= Levels.V0_3)
+            .setPinned(!request.nodes().isEmpty() && state.featureLevel() >= Levels.V0_3)
             .setState(GroupState.GROUP_STATE_FOUNDING);
     Members.Builder members = Members.newBuilder();
     for (NodeSpec node : nodes) {
@@ -163,7 +165,7 @@ final class GroupChanges {
 
   PreparedChange remove(String name, boolean deleteData) {
     if (state.groupNamed(name).isEmpty()
-        && state.specs().values().stream().anyMatch(spec -> spec.getName().equals(name))) {
+        && state.groupSpecs().values().stream().anyMatch(spec -> spec.getName().equals(name))) {
       return prepare(name + " is removed already.", List.of());
     }
     GroupSpec spec = Names.findGroup(state, name);
@@ -180,7 +182,7 @@ final class GroupChanges {
               .formatted(name));
     }
     if (spec.getKind() == GroupKind.GROUP_KIND_KV
-        && state.specs().values().stream()
+        && state.groupSpecs().values().stream()
             .noneMatch(other -> other.getId() != spec.getId() && isOnRing(other))) {
       throw RefusedChange.conflict(
           "%s is the last group of the kind kv, so its keys have nowhere to go.".formatted(name));
@@ -218,11 +220,11 @@ final class GroupChanges {
 
   private PreparedChange prepare(String summary, List<String> nodes) {
     ClusterState after = change.result();
-    PendingSlots transfers = PendingSlots.between(state.slots(), after.finalSlots(), reports);
+    PendingSlots transfers = PendingSlots.between(state.slots(), after.eventualSlots(), reports);
     if (!change.isEmpty() && transfers.slots() > 0) {
       checkLeaders(transfers);
       checkDisks(after, transfers);
-      allowMoves();
+      enableSlotMigration();
       change.put(
           Resharding.newBuilder()
               .setStartedAtMillis(nowMillis)
@@ -234,7 +236,7 @@ final class GroupChanges {
 
   private void checkLeaders(PendingSlots transfers) {
     for (int group : transfers.groups()) {
-      GroupSpec spec = state.specs().get(group);
+      GroupSpec spec = state.groupSpecs().get(group);
       if (spec == null || spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
         continue;
       }
@@ -277,8 +279,8 @@ final class GroupChanges {
    * Enables slot migration, which locks out clients of release 0.1. The flag is stored with the
    * feature level (the cluster-wide version).
    */
-  private void allowMoves() {
-    if (state.movesAllowed()) {
+  private void enableSlotMigration() {
+    if (state.slotMigrationEnabled()) {
       return;
     }
     SortedSet<String> oldClients = new TreeSet<>();
@@ -289,7 +291,8 @@ final class GroupChanges {
                   + " update their jar, or go on with --force.")
               .formatted(String.join(", ", oldClients.stream().limit(10).toList())));
     }
-    change.put(ClusterLevel.newBuilder().setLevel(state.level()).setMovesAllowed(true).build());
+    change.put(
+        ClusterLevel.newBuilder().setLevel(state.featureLevel()).setMovesAllowed(true).build());
   }
 
   /**
@@ -299,7 +302,7 @@ final class GroupChanges {
    */
   private List<NodeSpec> leastLoaded() {
     List<Integer> sizes =
-        state.specs().values().stream()
+        state.groupSpecs().values().stream()
             .filter(GroupChanges::isOnRing)
             .map(this::voterCount)
             .sorted()
@@ -397,7 +400,7 @@ final class GroupChanges {
 
   /** Returns the id of the default keyspace, or 0 if there is none. */
   private int defaultKeyspace() {
-    return state.specs().values().stream()
+    return state.groupSpecs().values().stream()
         .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_MVCC && !isMeta(spec))
         .filter(spec -> spec.getState() != GroupState.GROUP_STATE_REMOVED)
         .mapToInt(GroupSpec::getId)
@@ -410,7 +413,7 @@ final class GroupChanges {
    * bootstrapped a group from an edited configuration file, with slots that other groups own.
    */
   private boolean isUsed(int id) {
-    return state.specs().containsKey(id)
+    return state.groupSpecs().containsKey(id)
         || reports.nodes().values().stream()
             .flatMap(node -> node.getReplicasList().stream())
             .anyMatch(replica -> replica.getGroup() == id && replica.getVotersCount() > 0);

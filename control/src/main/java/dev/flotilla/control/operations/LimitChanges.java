@@ -30,7 +30,7 @@ final class LimitChanges {
     }
     StateChange change = new StateChange(state);
     if (bytes > currentTarget) {
-      if (state.level() < Levels.V0_5) {
+      if (state.featureLevel() < Levels.V0_5) {
         throw RefusedChange.conflict(
             "The cluster can still go back to 0.4, which cannot raise its limit. Once all processes"
                 + " are upgraded, run flotilla upgrade finalize.");

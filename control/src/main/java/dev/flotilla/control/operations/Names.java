@@ -36,7 +36,7 @@ final class Names {
   }
 
   static String ofGroup(ClusterState state, int id) {
-    GroupSpec spec = state.specs().get(id);
+    GroupSpec spec = state.groupSpecs().get(id);
     GroupLayout group = state.groups().get(id);
     return spec != null ? spec.getName() : group != null ? group.getName() : "g" + id;
   }

@@ -109,10 +109,10 @@ final class NodeChanges {
       return new PreparedChange(change, name + " is being removed already.", 0, bytes, List.of());
     }
     state
-        .specs()
+        .groupSpecs()
         .values()
         .forEach(group -> checkEarlierRemovals(node, group, selector.available()));
-    change.requireNoWrites(StateKeys.SPECS);
+    change.requireNoWrites(StateKeys.GROUP_SPECS);
     change.put(node.toBuilder().setState(NodeState.NODE_STATE_DRAINING).build());
     String summary =
         targets.isEmpty()

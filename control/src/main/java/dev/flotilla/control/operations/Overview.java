@@ -128,7 +128,7 @@ public record Overview(
   public static Overview of(ClusterState state, NodeReports reports, long nowMillis) {
     HealthView health = HealthView.fromPoll(state, reports);
     return new Overview(
-        state.level(),
+        state.featureLevel(),
         state.slots().epoch(),
         state.groups().values().stream().map(group -> group(state, reports, group)).toList(),
         state.addresses().keySet().stream()
@@ -146,7 +146,7 @@ public record Overview(
 
   private static Group group(ClusterState state, NodeReports reports, GroupLayout group) {
     int id = group.getId();
-    GroupSpec spec = state.specs().get(id);
+    GroupSpec spec = state.groupSpecs().get(id);
     ReplicaStatus newest =
         reports.mostAdvancedReplica(id).orElse(ReplicaStatus.getDefaultInstance());
     return new Group(
@@ -156,7 +156,7 @@ public record Overview(
         spec == null ? "active" : Names.of(spec.getState()),
         spec == null ? 0 : spec.getWeight(),
         state.slots().slotCount(id),
-        state.finalSlots().slotCount(id),
+        state.eventualSlots().slotCount(id),
         newest.getKeys(),
         newest.getStateBytes(),
         state.members(id).stream().map(member -> Names.ofNode(state, member.getNode())).toList(),
@@ -185,7 +185,7 @@ public record Overview(
 
   private static Progress progress(
       ClusterState state, NodeReports reports, HealthView health, long nowMillis) {
-    PendingSlots left = PendingSlots.between(state.slots(), state.finalSlots(), reports);
+    PendingSlots left = PendingSlots.between(state.slots(), state.eventualSlots(), reports);
     Resharding last = state.resharding().orElse(Resharding.getDefaultInstance());
     int total = Math.max(last.getSlots(), left.slots());
     long bytes = left.bytes();
@@ -197,9 +197,10 @@ public record Overview(
         }
       }
     }
-    long seconds = MoveEstimate.remainingSeconds(last, state.level(), left.slots(), nowMillis);
+    long seconds =
+        MoveEstimate.remainingSeconds(last, state.featureLevel(), left.slots(), nowMillis);
     List<RunningMove> moves =
-        state.moves().values().stream().map(move -> move(state, move, nowMillis)).toList();
+        state.slotMoves().values().stream().map(move -> move(state, move, nowMillis)).toList();
     List<String> steps = PendingTopologyChanges.describe(state, reports, health, nowMillis);
     boolean done = left.slots() == 0 && moves.isEmpty() && steps.isEmpty();
     return new Progress(

@@ -27,7 +27,7 @@ final class PendingTopologyChanges {
   static List<String> describe(
       ClusterState state, NodeReports reports, HealthView health, long nowMillis) {
     List<String> steps = new ArrayList<>();
-    for (GroupSpec spec : state.specs().values()) {
+    for (GroupSpec spec : state.groupSpecs().values()) {
       if (spec.getState() == GroupState.GROUP_STATE_FOUNDING) {
         steps.add(describeBootstrap(state, reports, spec));
       } else if (spec.getState() == GroupState.GROUP_STATE_DRAINING) {

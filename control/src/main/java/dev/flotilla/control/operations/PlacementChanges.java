@@ -83,7 +83,7 @@ final class PlacementChanges {
    * decommissioned.
    */
   private void checkSites(List<String> sites) {
-    if (state.level() < Levels.V0_5) {
+    if (state.featureLevel() < Levels.V0_5) {
       throw RefusedChange.conflict(
           "The cluster can still go back to 0.4, which knows no sites. Once all processes are"
               + " upgraded, run flotilla upgrade finalize.");

@@ -62,7 +62,18 @@ public record PlacementReport(
 
   /** Returns the report for a read-only request, whose change result is empty. */
   public static PlacementReport of(ClusterState state, NodeReports reports, long nowMillis) {
-    return of(state, reports, nowMillis, new ChangeResult("", false, false, 0, 0, 0, List.of()));
+    return of(
+        state,
+        reports,
+        nowMillis,
+        new ChangeResult(
+            "",
+            /* dryRun= */ false,
+            /* changed= */ false,
+            /* slots= */ 0,
+            /* bytes= */ 0,
+            /* seconds= */ 0,
+            List.of()));
   }
 
   /**
@@ -87,7 +98,7 @@ public record PlacementReport(
         change.changed(),
         settings.paused(),
         settings.all(),
-        state.specs().values().stream()
+        state.groupSpecs().values().stream()
             .filter(spec -> spec.getPinned() && spec.getState() != GroupState.GROUP_STATE_REMOVED)
             .map(GroupSpec::getName)
             .toList(),

@@ -30,7 +30,7 @@ final class QuotaChanges {
   private final SortedMap<ByteString, Quota> quotas = new TreeMap<>(RangeOrder.BYTES);
 
   QuotaChanges(ClusterState state) {
-    if (state.level() < Levels.V0_5) {
+    if (state.featureLevel() < Levels.V0_5) {
       throw RefusedChange.conflict(
           "The cluster can still go back to 0.4, which knows no quotas. Once all processes are"
               + " upgraded, run flotilla upgrade finalize.");
@@ -51,7 +51,7 @@ final class QuotaChanges {
                 + ".");
       }
     }
-    if (quota.getOnlyVolatile() && state.level() < Levels.V0_6) {
+    if (quota.getOnlyVolatile() && state.featureLevel() < Levels.V0_6) {
       throw RefusedChange.conflict(
           "The cluster can still go back to 0.5, which would evict keys without a TTL too. Once all"
               + " processes are upgraded, run flotilla upgrade finalize.");
@@ -62,7 +62,7 @@ final class QuotaChanges {
     Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
     Quota stored =
         quota.toBuilder()
-            .setExactSizes(state.level() >= Levels.V0_6)
+            .setExactSizes(state.featureLevel() >= Levels.V0_6)
             .setRetiredEvictedKeys(old.getRetiredEvictedKeys())
             .setRetiredRefusedWrites(old.getRetiredRefusedWrites())
             .build();

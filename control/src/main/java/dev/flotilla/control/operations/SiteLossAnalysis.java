@@ -40,13 +40,13 @@ final class SiteLossAnalysis {
 
   private final ClusterState state;
   private final NodeReports reports;
-  private final List<String> listed;
+  private final List<String> configuredSites;
   private final List<Voters> groups = new ArrayList<>();
 
-  private SiteLossAnalysis(ClusterState state, NodeReports reports, List<String> listed) {
+  private SiteLossAnalysis(ClusterState state, NodeReports reports, List<String> configuredSites) {
     this.state = state;
     this.reports = reports;
-    this.listed = listed;
+    this.configuredSites = configuredSites;
   }
 
   /**
@@ -54,14 +54,16 @@ final class SiteLossAnalysis {
    * list is empty if that setting is unset.
    */
   static List<Site> of(ClusterState state, NodeReports reports) {
-    List<String> listed = PlacementSettings.of(state.placement()).sites();
-    return listed.isEmpty() ? List.of() : new SiteLossAnalysis(state, reports, listed).sites();
+    List<String> configuredSites = PlacementSettings.of(state.placement()).sites();
+    return configuredSites.isEmpty()
+        ? List.of()
+        : new SiteLossAnalysis(state, reports, configuredSites).sites();
   }
 
   private List<Site> sites() {
     findVoters();
     Map<String, List<Integer>> nodes = new LinkedHashMap<>();
-    listed.forEach(site -> nodes.put(site, new ArrayList<>()));
+    configuredSites.forEach(site -> nodes.put(site, new ArrayList<>()));
     for (int node : state.addresses().keySet()) {
       nodes.computeIfAbsent(zoneOf(node), _ -> new ArrayList<>()).add(node);
     }
@@ -92,7 +94,7 @@ final class SiteLossAnalysis {
           }
         });
     for (int group : state.groups().keySet()) {
-      GroupSpec spec = state.specs().getOrDefault(group, GroupSpec.getDefaultInstance());
+      GroupSpec spec = state.groupSpecs().getOrDefault(group, GroupSpec.getDefaultInstance());
       // Skip the groups that are still bootstrapping.
       if (spec.getState() != GroupState.GROUP_STATE_FOUNDING) {
         ReplicaStatus leader = leaders.getOrDefault(group, ReplicaStatus.getDefaultInstance());
@@ -117,7 +119,7 @@ final class SiteLossAnalysis {
   }
 
   private Site site(String name, List<Integer> nodes) {
-    SiteRule rule = new SiteRule(listed);
+    SiteRule rule = new SiteRule(configuredSites);
     List<String> stopped = new ArrayList<>();
     List<String> majorities = new ArrayList<>();
     for (Voters voters : groups) {
@@ -139,7 +141,7 @@ final class SiteLossAnalysis {
     }
     return new Site(
         name,
-        listed.contains(name),
+        configuredSites.contains(name),
         nodes.stream().map(node -> Names.ofNode(state, node)).toList(),
         (int) nodes.stream().filter(reports::hasResponded).count(),
         (int) groups.stream().filter(voters -> nodes.contains(voters.leader)).count(),

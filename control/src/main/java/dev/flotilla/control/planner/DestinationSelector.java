@@ -37,7 +37,7 @@ final class DestinationSelector {
   }
 
   private static boolean isInSet(DraftGroup group, DraftNode from, DraftNode node) {
-    return !group.learners.contains(node) && SafetyLimits.inSameNodeSet(from, node);
+    return !group.learners.contains(node) && SafetyLimits.inSameNodePool(from, node);
   }
 
   /** Explains why {@link #selectForAutomaticMove} finds no node. */
@@ -78,7 +78,7 @@ final class DestinationSelector {
                 && !learners.contains(node)
                 && SafetyLimits.checkDiskMargin(node, bytes).isEmpty();
     Predicate<DraftNode> inSet =
-        possible.and(node -> from == null || SafetyLimits.inSameNodeSet(from, node));
+        possible.and(node -> from == null || SafetyLimits.inSameNodePool(from, node));
     return preferWithinLimits(voters, from, inSet, bytes)
         .or(() -> preferWithinLimits(voters, from, possible, bytes));
   }
@@ -127,6 +127,6 @@ final class DestinationSelector {
   private static long load(DraftNode node) {
     return (node.health.isDegraded() ? Integer.MAX_VALUE : 0)
         + 2L * node.groups.size()
-        + (node.incomingGroup == null ? 0 : 1);
+        + (node.incomingSnapshotGroup == null ? 0 : 1);
   }
 }

@@ -55,7 +55,7 @@ final class Draft {
    */
   int urgentMoves;
 
-  int otherMoves;
+  int nonUrgentMoves;
 
   /** The number of replica moves that are waiting only for other moves or for a delay to expire. */
   int queuedMoves;
@@ -66,7 +66,7 @@ final class Draft {
     colocationPenalty = new ColocationPenalty(sites);
     addNodes(reports, health);
     SortedMap<Integer, DraftGroup> byId = new TreeMap<>();
-    for (GroupSpec spec : state.specs().values()) {
+    for (GroupSpec spec : state.groupSpecs().values()) {
       if (spec.getState() != GroupState.GROUP_STATE_REMOVED) {
         byId.put(spec.getId(), new DraftGroup(spec));
       }
@@ -223,10 +223,10 @@ final class Draft {
     }
     if (!step.isWaiting()) {
       if (to != null) {
-        to.incomingGroup = group;
+        to.incomingSnapshotGroup = group;
       }
       urgentMoves += step.rule().isUrgent() ? 1 : 0;
-      otherMoves += step.rule().isUrgent() ? 0 : 1;
+      nonUrgentMoves += step.rule().isUrgent() ? 0 : 1;
     }
   }
 

@@ -53,7 +53,7 @@ final class DraftNode {
    * The group whose snapshot the node receives in a running or starting step, or null if there is
    * none.
    */
-  @Nullable DraftGroup incomingGroup;
+  @Nullable DraftGroup incomingSnapshotGroup;
 
   DraftNode(
       NodeSpec spec,

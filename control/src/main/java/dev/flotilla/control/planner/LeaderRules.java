@@ -32,7 +32,7 @@ final class LeaderRules {
   private final SafetyLimits limits;
 
   /** The ids of the groups whose leaders are kept together, and so are not balanced. */
-  private final Set<Integer> colocated = new TreeSet<>();
+  private final Set<Integer> colocatedGroups = new TreeSet<>();
 
   private int colocationTransfers;
 
@@ -45,24 +45,24 @@ final class LeaderRules {
    * Moves leaders off degraded and paused nodes. Clients are affected until this is done, so
    * cooldowns, minimum uptimes and replica moves do not delay it.
    */
-  void evacuate() {
+  void moveOffDegradedOrPaused() {
     for (DraftNode node : draft.nodes()) {
       if (node.health.isDegraded() || node.spec.getPaused()) {
         // The metadata group goes last, because its transfer stops the control loop that executes
         // this plan.
         for (DraftGroup group : List.copyOf(node.ledGroups).reversed()) {
           if (!group.movesLeader) {
-            evacuate(group, node);
+            moveOffDegradedOrPaused(group, node);
           }
         }
       }
     }
   }
 
-  private void evacuate(DraftGroup group, DraftNode from) {
+  private void moveOffDegradedOrPaused(DraftGroup group, DraftNode from) {
     String reason =
         from.health.isDegraded()
-            ? from.name + " is degraded: " + from.health.mark().getReason()
+            ? from.name + " is degraded: " + from.health.storedHealth().getReason()
             : from.name + " is paused";
     Optional<DraftNode> target =
         group.voters.stream()
@@ -73,8 +73,8 @@ final class LeaderRules {
       // were blocked here, moveToPreferredSite could not plan it either.
       Optional<String> blockReason =
           target.get().siteRank < from.siteRank
-              ? limits.checkEnabled()
-              : limits.checkAutomaticStep();
+              ? limits.checkPlacementEnabled()
+              : limits.checkAutomaticStepsAllowed();
       draft.add(PlacementRule.EVACUATE, group, from, target.get(), reason, blockReason);
     } else {
       String why = "no other voter of %s is healthy and has caught up".formatted(group.name);
@@ -122,7 +122,7 @@ final class LeaderRules {
     }
     String reason = "the site %s comes before that of %s".formatted(to.spec.getZone(), from.name);
     Optional<String> notReadyReason =
-        limits.checkReadyToLead(group, to).or(() -> limits.checkTransferPause(group, to));
+        limits.checkReadyToLead(group, to).or(() -> limits.checkPauseAfterTransfer(group, to));
     if (notReadyReason.isPresent()) {
       // Do not count the transfer as done, or the site that leads in the meantime could not be
       // balanced.
@@ -131,7 +131,7 @@ final class LeaderRules {
     }
     Optional<String> blockReason =
         limits
-            .checkEnabled()
+            .checkPlacementEnabled()
             .or(() -> withinLimit ? Optional.empty() : Optional.of("earlier transfers go first"));
     draft.add(PlacementRule.PREFER, group, from, to, reason, blockReason);
     return true;
@@ -148,7 +148,10 @@ final class LeaderRules {
    */
   void balance(boolean colocatesLeaders) {
     Optional<String> globalBlockReason =
-        limits.checkOptionalStep().or(limits::checkNoReplicaMoves).or(limits::checkLeadersKnown);
+        limits
+            .checkNonUrgentStepsAllowed()
+            .or(limits::checkNoReplicaMoves)
+            .or(limits::checkLeadersKnown);
     if (colocatesLeaders) {
       groupsWithSameVoters().forEach(groups -> colocate(groups, globalBlockReason));
     }
@@ -177,7 +180,7 @@ final class LeaderRules {
    * confirms that choice, so the plan converges.
    */
   private void colocate(List<DraftGroup> groups, Optional<String> globalBlockReason) {
-    groups.forEach(group -> colocated.add(group.id));
+    groups.forEach(group -> colocatedGroups.add(group.id));
     DraftNode to =
         groups.getFirst().voters.stream()
             .filter(node ->
@@ -258,7 +261,7 @@ final class LeaderRules {
           if (to.equals(source)
               || exhausted.contains(to.id)
               || reachedBy.containsKey(to.id)
-              || colocated.contains(group.id)
+              || colocatedGroups.contains(group.id)
               || !isPossible(hop)
               || !allowed.test(hop)) {
             continue;

@@ -97,7 +97,8 @@ public final class PlacementSettings {
             .apply(text.strip())
             .orElseThrow(() -> new InvalidValueException(description, text, ""));
       } catch (InvalidValueException e) {
-        throw new IllegalArgumentException("expected " + description + ", " + e.found(), e);
+        throw new IllegalArgumentException(
+            "expected " + description + ", " + e.inputDescription(), e);
       }
     }
   }
@@ -245,7 +246,7 @@ public final class PlacementSettings {
    * Returns how long the destination of a replica move may be unreachable, full or failed before
    * the move is abandoned.
    */
-  public Duration targetTimeout() {
+  public Duration destinationTimeout() {
     return duration(Key.TARGET_TIMEOUT);
   }
 

@@ -19,7 +19,7 @@ public record Plan(
     SortedSet<Integer> uneven) {
 
   /** Returns the steps that can start now. */
-  public List<PlanStep> due() {
+  public List<PlanStep> startableSteps() {
     return steps.stream().filter(step -> !step.isWaiting()).toList();
   }
 

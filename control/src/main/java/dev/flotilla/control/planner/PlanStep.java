@@ -67,7 +67,7 @@ public record PlanStep(
 
   /** Returns a description such as {@code move the replica of g1 from n3 to n7}. */
   public String action(ClusterState state) {
-    GroupSpec spec = state.specs().get(group);
+    GroupSpec spec = state.groupSpecs().get(group);
     String name = spec == null ? "g" + group : spec.getName();
     if (rule == PlacementRule.SHARE) {
       return "change the points of %s on the ring from %s to %s".formatted(name, from, to);

@@ -34,12 +34,12 @@ public final class Planner {
     VoterRules voters = new VoterRules(draft, limits, settings);
     LeaderRules leaders = new LeaderRules(draft, limits);
 
-    leaders.evacuate();
+    leaders.moveOffDegradedOrPaused();
     leaders.moveToPreferredSite();
-    voters.repair();
-    voters.drain();
-    voters.spread();
-    SortedSet<Integer> unbalancedGroups = new ShareBalance(draft, limits, settings).plan();
+    voters.replaceDeadReplicas();
+    voters.drainLeavingNodes();
+    voters.spreadOverFailureDomains();
+    SortedSet<Integer> unbalancedGroups = new DataSizeBalance(draft, limits, settings).plan();
     new ReplicaBalance(draft, limits).plan();
     leaders.balance(settings.colocatesLeaders());
     return new Plan(

@@ -34,7 +34,7 @@ final class ReplicaBalance {
     sources.removeIf(node -> !node.reachable || !node.acceptsReplicas());
     Comparator<DraftNode> emptiest =
         Comparator.comparingInt((DraftNode node) -> node.groups.size())
-            .thenComparing(node -> node.incomingGroup != null)
+            .thenComparing(node -> node.incomingSnapshotGroup != null)
             .thenComparingInt(node -> node.id);
     Comparator<DraftNode> fullestLast =
         Comparator.comparingInt((DraftNode node) -> node.groups.size())
@@ -96,7 +96,7 @@ final class ReplicaBalance {
         && !group.spec.getPinned()
         && !group.hasMember(to)
         && group.voters.contains(from)
-        && SafetyLimits.inSameNodeSet(from, to)
+        && SafetyLimits.inSameNodePool(from, to)
         && draft.colocationPenalty.afterMove(group.voters, from, to)
             <= draft.colocationPenalty.of(group.voters)
         && draft.sites.allows(group.voters, from, to);
@@ -109,7 +109,7 @@ final class ReplicaBalance {
   private DraftGroup cheapest(List<DraftGroup> groups, DraftNode from) {
     List<DraftGroup> movable =
         groups.stream()
-            .filter(group -> VoterRules.checkOptionalMove(limits, group).isEmpty())
+            .filter(group -> VoterRules.checkNonUrgentMove(limits, group).isEmpty())
             .toList();
     return (movable.isEmpty() ? groups : movable)
         .stream()
@@ -123,9 +123,9 @@ final class ReplicaBalance {
   private void move(DraftGroup group, DraftNode from, DraftNode to) {
     Optional<String> blockReason =
         limits
-            .checkOptionalStep()
+            .checkNonUrgentStepsAllowed()
             .or(limits::checkNoUrgentMoves)
-            .or(() -> VoterRules.checkOptionalMove(limits, group))
+            .or(() -> VoterRules.checkNonUrgentMove(limits, group))
             .or(() -> limits.checkUptime(to))
             .or(() -> SafetyLimits.checkNoIncomingSnapshot(to))
             .or(limits::checkMoveLimit)

@@ -67,7 +67,7 @@ final class SafetyLimits {
   // ---- cluster-wide checks ----
 
   /** Returns why automatic steps, which no operator has requested, must wait. */
-  Optional<String> checkAutomaticStep() {
+  Optional<String> checkAutomaticStepsAllowed() {
     return automaticBlockReason;
   }
 
@@ -75,13 +75,13 @@ final class SafetyLimits {
    * Returns why automatic placement is disabled. This blocks even the steps that are meant to run
    * while a whole site is unreachable.
    */
-  Optional<String> checkEnabled() {
+  Optional<String> checkPlacementEnabled() {
     return disabledReason;
   }
 
   /** Checks that the feature level (the cluster-wide version) supports automatic placement. */
   private Optional<String> checkFeatureLevel() {
-    return draft.state.level() < Levels.V0_3
+    return draft.state.featureLevel() < Levels.V0_3
         ? blocked("the cluster can still go back to 0.2; run flotilla upgrade finalize")
         : ALLOWED;
   }
@@ -112,7 +112,7 @@ final class SafetyLimits {
   }
 
   /** Returns why steps that are not urgent must wait. */
-  Optional<String> checkOptionalStep() {
+  Optional<String> checkNonUrgentStepsAllowed() {
     return automaticBlockReason.or(this::checkNoRestart);
   }
 
@@ -132,8 +132,8 @@ final class SafetyLimits {
   }
 
   Optional<String> checkMoveLimit() {
-    return draft.otherMoves >= maxMoves
-        ? blocked("%s replicas are moving already (max-moves)", draft.otherMoves)
+    return draft.nonUrgentMoves >= maxMoves
+        ? blocked("%s replicas are moving already (max-moves)", draft.nonUrgentMoves)
         : ALLOWED;
   }
 
@@ -142,7 +142,7 @@ final class SafetyLimits {
    * leadership.
    */
   Optional<String> checkNoReplicaMoves() {
-    return draft.urgentMoves + draft.otherMoves + draft.queuedMoves > 0
+    return draft.urgentMoves + draft.nonUrgentMoves + draft.queuedMoves > 0
         ? blocked("replicas move first")
         : ALLOWED;
   }
@@ -218,7 +218,7 @@ final class SafetyLimits {
    * Returns whether both nodes are in the same node set, a configured pool within which replicas
    * are moved.
    */
-  static boolean inSameNodeSet(DraftNode from, DraftNode to) {
+  static boolean inSameNodePool(DraftNode from, DraftNode to) {
     return from.spec.getSet().equals(to.spec.getSet());
   }
 
@@ -258,7 +258,7 @@ final class SafetyLimits {
   }
 
   static Optional<String> checkNoIncomingSnapshot(DraftNode node) {
-    DraftGroup incoming = node.incomingGroup;
+    DraftGroup incoming = node.incomingSnapshotGroup;
     return incoming != null ? blocked("%s is receiving %s", node.name, incoming.name) : ALLOWED;
   }
 
@@ -277,12 +277,12 @@ final class SafetyLimits {
    * because its link may fail again.
    */
   Optional<String> checkNodeStable(DraftNode node) {
-    HealthMark healthMark = node.health.mark();
+    HealthMark storedHealth = node.health.storedHealth();
     long remainingMillis = 0;
-    if (draft.sites.isEnabled() && healthMark.getSilentSinceMillis() != 0) {
+    if (draft.sites.isEnabled() && storedHealth.getSilentSinceMillis() != 0) {
       remainingMillis = minUptimeMillis;
-    } else if (draft.sites.isEnabled() && healthMark.getBackSinceMillis() != 0) {
-      remainingMillis = minUptimeMillis - millisSince(healthMark.getBackSinceMillis());
+    } else if (draft.sites.isEnabled() && storedHealth.getBackSinceMillis() != 0) {
+      remainingMillis = minUptimeMillis - millisSince(storedHealth.getBackSinceMillis());
     }
     return remainingMillis > 0
         ? blocked(
@@ -404,7 +404,7 @@ final class SafetyLimits {
    * that is shutting down must not get its leaderships back, and failing transfers must leave the
    * group time to serve requests.
    */
-  Optional<String> checkTransferPause(DraftGroup group, DraftNode to) {
+  Optional<String> checkPauseAfterTransfer(DraftGroup group, DraftNode to) {
     ReplicaStatus target = group.replicas.get(to.id);
     if (target == null
         || group.leaderStatus == null

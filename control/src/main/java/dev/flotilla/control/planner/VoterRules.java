@@ -51,26 +51,26 @@ final class VoterRules {
   }
 
   /** Runs the stricter group checks for a move that only optimizes the placement. */
-  static Optional<String> checkOptionalMove(SafetyLimits limits, DraftGroup group) {
+  static Optional<String> checkNonUrgentMove(SafetyLimits limits, DraftGroup group) {
     return SafetyLimits.checkNoOtherMove(group)
         .or(() -> SafetyLimits.checkGroupStable(group))
         .or(() -> limits.checkMembershipCooldown(group));
   }
 
-  void repair() {
+  void replaceDeadReplicas() {
     for (DraftGroup group : draft.groups) {
       for (DraftNode node : members(group, each -> !each.reachable && !each.isLeaving())) {
-        repair(group, node);
+        replaceDeadReplicas(group, node);
       }
     }
   }
 
-  private void repair(DraftGroup group, DraftNode node) {
+  private void replaceDeadReplicas(DraftGroup group, DraftNode node) {
     String reason = node.name + (node.health.isDead() ? " is dead" : " does not answer");
     Optional<String> blocked =
         checkNotInMaintenance(node)
             .or(() -> checkDeclaredDead(node))
-            .or(limits::checkAutomaticStep)
+            .or(limits::checkAutomaticStepsAllowed)
             .or(() -> SafetyLimits.checkMembershipSettled(group))
             .or(() -> checkNotSurplusLearner(group, node));
     Optional<DraftNode> target =
@@ -98,7 +98,7 @@ final class VoterRules {
     if (node.health.isDead()) {
       return Optional.empty();
     }
-    long unreachableSince = node.health.mark().getSilentSinceMillis();
+    long unreachableSince = node.health.storedHealth().getSilentSinceMillis();
     long remainingMillis =
         settings.deadAfter().toMillis()
             - (unreachableSince == 0 ? 0 : limits.millisSince(unreachableSince));
@@ -122,7 +122,7 @@ final class VoterRules {
         : Optional.empty();
   }
 
-  void drain() {
+  void drainLeavingNodes() {
     for (DraftGroup group : draft.groups) {
       for (DraftNode node : members(group, DraftNode::isLeaving)) {
         String reason = node.name + " is being removed";
@@ -154,7 +154,7 @@ final class VoterRules {
     }
   }
 
-  void spread() {
+  void spreadOverFailureDomains() {
     List<DraftNode> usable =
         draft.nodes().stream()
             .filter(DraftNode::isBalancingTarget)
@@ -169,7 +169,7 @@ final class VoterRules {
           && group.isActive()
           && !group.movesReplica
           && isPoorlySpread(group, zones, machines)) {
-        spread(group, usable);
+        spreadOverFailureDomains(group, usable);
       }
     }
   }
@@ -181,7 +181,7 @@ final class VoterRules {
 
   private record Swap(DraftNode from, DraftNode to, int penalty) {}
 
-  private void spread(DraftGroup group, List<DraftNode> usable) {
+  private void spreadOverFailureDomains(DraftGroup group, List<DraftNode> usable) {
     int before = draft.colocationPenalty.of(group.voters);
     List<Swap> better = new ArrayList<>();
     for (DraftNode from : group.voters) {
@@ -189,7 +189,7 @@ final class VoterRules {
         int after = draft.colocationPenalty.afterMove(group.voters, from, to);
         if (after < before
             && !group.hasMember(to)
-            && SafetyLimits.inSameNodeSet(from, to)
+            && SafetyLimits.inSameNodePool(from, to)
             && draft.sites.allows(group.voters, from, to)) {
           better.add(new Swap(from, to, after));
         }
@@ -219,9 +219,9 @@ final class VoterRules {
     }
     Optional<String> blockReason =
         limits
-            .checkOptionalStep()
+            .checkNonUrgentStepsAllowed()
             .or(limits::checkNoUrgentMoves)
-            .or(() -> checkOptionalMove(limits, group))
+            .or(() -> checkNonUrgentMove(limits, group))
             .or(() -> limits.checkUptime(to))
             .or(() -> SafetyLimits.checkNoIncomingSnapshot(to))
             .or(limits::checkMoveLimit);

@@ -53,7 +53,7 @@ public final class QuotaEnforcer {
    * A quota with eviction starts to reject writes if its usage is twice its limit and eviction has
    * been falling behind for this long.
    */
-  static final long BEHIND_NANOS = TimeUnit.SECONDS.toNanos(10);
+  static final long MAX_EVICTION_LAG_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
    * The number of keys per eviction batch. Small batches delay clients less, while large ones keep
@@ -105,7 +105,7 @@ public final class QuotaEnforcer {
    * Adds a drained group's counters to the quotas' retired counters, in the change that removes the
    * group, so that the totals of evicted keys and refused writes do not fall.
    */
-  public void retireCounters(ClusterState baseState, int group, StateChange removal) {
+  public void keepCountersOfRemovedGroup(ClusterState baseState, int group, StateChange removal) {
     QuotaList.Builder next = QuotaList.newBuilder();
     for (Quota quota : baseState.quotas()) {
       QuotaUse use = usageCollector.lastUsage(group, quota.getPrefix());
@@ -114,7 +114,8 @@ public final class QuotaEnforcer {
               .setRetiredEvictedKeys(quota.getRetiredEvictedKeys() + use.getEvictedKeys())
               .setRetiredRefusedWrites(quota.getRetiredRefusedWrites() + use.getRefusedWrites()));
     }
-    if (baseState.level() >= Levels.V0_6 && !next.getQuotasList().equals(baseState.quotas())) {
+    if (baseState.featureLevel() >= Levels.V0_6
+        && !next.getQuotasList().equals(baseState.quotas())) {
       removal.put(StateKeys.QUOTAS, next.build());
     }
   }
@@ -188,7 +189,7 @@ public final class QuotaEnforcer {
     return rule.toBuilder()
         .setFullMillis(isFull ? FULL_TTL_MILLIS : 0)
         // At 1.5 times the limit, a transaction may not add bytes even if it also removes a key.
-        .setOverfull(baseState.level() >= Levels.V0_6 && unevictable - limit >= limit / 2)
+        .setOverfull(baseState.featureLevel() >= Levels.V0_6 && unevictable - limit >= limit / 2)
         .build();
   }
 
@@ -354,7 +355,8 @@ public final class QuotaEnforcer {
         .anyMatch(each -> {
           GroupEviction eviction = evictions.get(each.getKey());
           long bytes = each.getValue().evictableBytes(prefix);
-          return eviction != null && eviction.isFallingBehind(prefix, bytes, BEHIND_NANOS);
+          return eviction != null
+              && eviction.isFallingBehind(prefix, bytes, MAX_EVICTION_LAG_NANOS);
         });
   }
 }

@@ -33,7 +33,7 @@ final class QuotaRecount {
   private QuotaRecount() {}
 
   static boolean isDue(ClusterState state, Quota quota) {
-    return state.level() >= Levels.V0_6 && !quota.getExactSizes();
+    return state.featureLevel() >= Levels.V0_6 && !quota.getExactSizes();
   }
 
   /**

@@ -102,7 +102,7 @@ public final class QuotaUsageCollector {
         .filter(group -> group.getKind() == GroupKind.GROUP_KIND_KV)
         .map(GroupLayout::getId)
         .filter(id ->
-            state.specs().getOrDefault(id, GroupSpec.getDefaultInstance()).getState()
+            state.groupSpecs().getOrDefault(id, GroupSpec.getDefaultInstance()).getState()
                 != GroupState.GROUP_STATE_FOUNDING)
         .toList();
   }

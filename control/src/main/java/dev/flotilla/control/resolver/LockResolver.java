@@ -62,7 +62,7 @@ public final class LockResolver implements AutoCloseable {
   /** The node that the resolver runs on. */
   public interface Node {
     /** Returns the groups whose local replicas hold a lock or a commit decision. Must be cheap. */
-    Set<Integer> unfinishedGroups();
+    Set<Integer> groupsWithUnfinishedTransactions();
 
     /**
      * Returns the status of the groups' local replicas. The future completes in bounded time, on
@@ -83,7 +83,7 @@ public final class LockResolver implements AutoCloseable {
   private final RouterEnvironment environment;
   private final Executor serial;
   private final ResolverCalls calls;
-  private final PeriodicTask rounds;
+  private final PeriodicTask roundTask;
   private final Set<Integer> groupsBeingListed = new HashSet<>();
   private final Set<Resolution> inProgress = new HashSet<>();
   private boolean statusInFlight;
@@ -107,7 +107,7 @@ public final class LockResolver implements AutoCloseable {
     this.environment = environment;
     this.serial = task -> serial.execute(() -> unlessClosed(task));
     this.calls = new ResolverCalls(groups, this::nameOf, environment.ticker(), this.serial);
-    this.rounds = environment.task("locks");
+    this.roundTask = environment.task("locks");
   }
 
   private void unlessClosed(Runnable task) {
@@ -131,11 +131,11 @@ public final class LockResolver implements AutoCloseable {
 
   private void nextRound() {
     start();
-    var _ = rounds.start(this::runRound);
+    var _ = roundTask.start(this::runRound);
   }
 
   private CompletableFuture<?> runRound() {
-    Set<Integer> unfinished = node.unfinishedGroups();
+    Set<Integer> unfinished = node.groupsWithUnfinishedTransactions();
     if (!unfinished.isEmpty() && !statusInFlight) {
       CompletableFuture<NodeStatus> answer = node.statusOf(unfinished);
       statusInFlight = true;
@@ -156,7 +156,7 @@ public final class LockResolver implements AutoCloseable {
 
   private long abandonedAfterMillis() {
     return ABANDONED_AFTER_MILLIS
-        + TimeUnit.NANOSECONDS.toMillis(COORDINATOR_ROUND_TRIPS * groups.distanceNanos());
+        + TimeUnit.NANOSECONDS.toMillis(COORDINATOR_ROUND_TRIPS * groups.wanRttNanos());
   }
 
   private void examine(ReplicaStatus replica) {
@@ -170,11 +170,11 @@ public final class LockResolver implements AutoCloseable {
   }
 
   private void list(int group, ByteString from) {
-    calls.list(
+    calls.listUnfinished(
         group,
         ListUnfinished.newBuilder()
             .setFrom(from)
-            .setLimit(TxnLimits.MAX_ATTEMPTS)
+            .setLimit(TxnLimits.MAX_CLEANUP_BATCH_SIZE)
             .setMinAgeMillis(abandonedAfterMillis()),
         answer -> {
           UnfinishedPage page = answer.orElse(UnfinishedPage.getDefaultInstance());
@@ -283,6 +283,6 @@ public final class LockResolver implements AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    rounds.close();
+    roundTask.close();
   }
 }

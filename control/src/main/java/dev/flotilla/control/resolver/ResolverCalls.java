@@ -116,7 +116,8 @@ final class ResolverCalls {
         });
   }
 
-  void list(int group, ListUnfinished.Builder list, Consumer<Optional<UnfinishedPage>> callback) {
+  void listUnfinished(
+      int group, ListUnfinished.Builder list, Consumer<Optional<UnfinishedPage>> callback) {
     ByteString query = Query.newBuilder().setUnfinished(list).build().toByteString();
     track(
         group,

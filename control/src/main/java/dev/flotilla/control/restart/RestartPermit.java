@@ -116,16 +116,16 @@ public final class RestartPermit {
             .setPid(process.getPid())
             .setUptimeMillis(process.getUptimeMillis())
             .build();
-    StateChange change = new StateChange(state).requireNoWrites(StateKeys.SPECS);
-    return store.commit(change.put(StateKeys.RESTART, restart)).join().isPresent()
+    StateChange change = new StateChange(state).requireNoWrites(StateKeys.GROUP_SPECS);
+    return store.commit(change.put(StateKeys.RESTART_PERMIT, restart)).join().isPresent()
         ? new Answer(Optional.of(restart), List.of())
         : Answer.denied(List.of("another change came between"));
   }
 
   private boolean isAbandoned(ClusterState state) {
     long now = wallMillis.getAsLong();
-    if (state.revisionOf(StateKeys.RESTART) != seenRevision) {
-      seenRevision = state.revisionOf(StateKeys.RESTART);
+    if (state.revisionOf(StateKeys.RESTART_PERMIT) != seenRevision) {
+      seenRevision = state.revisionOf(StateKeys.RESTART_PERMIT);
       seenSinceMillis = now;
     }
     return state.restart(now).isEmpty() && now - seenSinceMillis >= ABANDONED_AFTER_MILLIS;
@@ -151,7 +151,7 @@ public final class RestartPermit {
       if (stored.getToken() != restart.getToken() || stored.getNode() != restart.getNode()) {
         return false;
       }
-      StateChange change = new StateChange(state).put(StateKeys.RESTART, next.apply(stored));
+      StateChange change = new StateChange(state).put(StateKeys.RESTART_PERMIT, next.apply(stored));
       if (store.commit(change).join().isPresent()) {
         return true;
       }

@@ -30,7 +30,7 @@ public record RestartRule(ClusterView view) {
   public List<String> obstacles(int node, ClusterState state, boolean allowDowntime) {
     List<String> obstacles = new ArrayList<>();
     for (Group group : view.groups()) {
-      GroupSpec spec = state.specs().getOrDefault(group.id(), GroupSpec.getDefaultInstance());
+      GroupSpec spec = state.groupSpecs().getOrDefault(group.id(), GroupSpec.getDefaultInstance());
       if (involvesNode(node, group, spec)) {
         obstacle(node, group, spec, allowDowntime).ifPresent(obstacles::add);
       }
@@ -49,7 +49,7 @@ public record RestartRule(ClusterView view) {
     }
     // A membership change that is waiting for a stopped node must not prevent that node from
     // starting.
-    if (isReachable(node) && (spec.hasReplicaMove() || isChanging(group))) {
+    if (isReachable(node) && (spec.hasReplicaMove() || isMembershipChanging(group))) {
       return Optional.of("the members of " + group.name() + " are changing");
     }
     List<Member> others = group.voters().stream().filter(it -> it.node().id() != node).toList();
@@ -71,7 +71,7 @@ public record RestartRule(ClusterView view) {
   }
 
   /** Returns whether a membership change is in progress, or a learner is waiting to be promoted. */
-  private static boolean isChanging(Group group) {
+  private static boolean isMembershipChanging(Group group) {
     Member leader = group.leader();
     return group.changing()
         || (leader != null

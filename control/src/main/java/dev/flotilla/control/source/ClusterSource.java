@@ -24,7 +24,7 @@ public interface ClusterSource extends AutoCloseable {
   ClusterLayout layout() throws SourceException;
 
   /** Reads the cluster's record of backups and the metadata group's time, linearizably. */
-  RecordReply record() throws SourceException;
+  RecordReply readBackupRecord() throws SourceException;
 
   /**
    * Acquires the exclusive lease to write to a target. From then on, the nodes retain the log
@@ -36,10 +36,10 @@ public interface ClusterSource extends AutoCloseable {
    * @throws SourceException with {@code LEASE_TAKEN} and the holder's name, without waiting, if
    *     another writer holds the lease
    */
-  WriterLease acquire(String target, String name, Duration ttl) throws SourceException;
+  WriterLease acquireWriterLease(String target, String name, Duration ttl) throws SourceException;
 
   /** Takes a cut at an instant after this call began, retrying failed attempts with backoff. */
-  Cut cut() throws SourceException;
+  Cut takeCut() throws SourceException;
 
   /**
    * Takes a checkpoint, on a follower if possible. The checkpoint includes every entry that any

@@ -79,7 +79,7 @@ final class GrpcCheckpoint implements SourceCheckpoint {
     return new ReadAheadStream(
         part.length(),
         READ_BYTES,
-        ReadKind.CHECKPOINT.limit,
+        ReadKind.CHECKPOINT.maxConcurrentReads,
         (from, length) -> call(node -> node.readCheckpoint(range(part, from, length))).getData());
   }
 

@@ -78,7 +78,7 @@ public final class GrpcClusterSource implements ClusterSource {
   }
 
   @Override
-  public RecordReply record() throws SourceException {
+  public RecordReply readBackupRecord() throws SourceException {
     return callMetaLeader(
         "read the record of backups",
         retryTimeout,
@@ -86,8 +86,9 @@ public final class GrpcClusterSource implements ClusterSource {
   }
 
   @Override
-  public WriterLease acquire(String target, String name, Duration ttl) throws SourceException {
-    UpdateRecordRequest identity =
+  public WriterLease acquireWriterLease(String target, String name, Duration ttl)
+      throws SourceException {
+    UpdateRecordRequest requestTemplate =
         UpdateRecordRequest.newBuilder()
             .setTarget(target)
             .setName(name)
@@ -97,7 +98,7 @@ public final class GrpcClusterSource implements ClusterSource {
     return new GrpcWriterLease(
         (request, timeout) ->
             callMetaLeader("change the target", timeout, node -> node.updateRecord(request)),
-        identity,
+        requestTemplate,
         retryTimeout);
   }
 
@@ -116,7 +117,7 @@ public final class GrpcClusterSource implements ClusterSource {
   }
 
   @Override
-  public Cut cut() throws SourceException {
+  public Cut takeCut() throws SourceException {
     return callMetaLeader(
         "take a consistent cut",
         retryTimeout,

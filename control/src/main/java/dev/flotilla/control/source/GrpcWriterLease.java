@@ -24,7 +24,7 @@ final class GrpcWriterLease implements WriterLease {
   }
 
   private final RecordUpdater updater;
-  private final UpdateRecordRequest identity;
+  private final UpdateRecordRequest requestTemplate;
   private final Duration ttl;
   private final Duration retryTimeout;
   private final BackupRecord record;
@@ -35,20 +35,21 @@ final class GrpcWriterLease implements WriterLease {
   /**
    * Acquires the lease.
    *
-   * @param identity a request template with the target, the writer's name and token, and the TTL
+   * @param requestTemplate a request template with the target, the writer's name and token, and the
+   *     TTL
    */
-  GrpcWriterLease(RecordUpdater updater, UpdateRecordRequest identity, Duration retryTimeout)
+  GrpcWriterLease(RecordUpdater updater, UpdateRecordRequest requestTemplate, Duration retryTimeout)
       throws SourceException {
     this.updater = updater;
-    this.identity = identity;
-    this.ttl = Duration.ofMillis(identity.getTtlMillis());
+    this.requestTemplate = requestTemplate;
+    this.ttl = Duration.ofMillis(requestTemplate.getTtlMillis());
     this.retryTimeout = retryTimeout;
     this.record = extend(newRequest(Step.STEP_ACQUIRE)).getRecord();
     this.renewal = new Renewal(ttl.dividedBy(4), () -> extend(newRequest(Step.STEP_RENEW)));
   }
 
   private UpdateRecordRequest.Builder newRequest(Step step) {
-    return identity.toBuilder().setStep(step);
+    return requestTemplate.toBuilder().setStep(step);
   }
 
   private RecordReply extend(UpdateRecordRequest.Builder request) throws SourceException {
@@ -93,13 +94,14 @@ final class GrpcWriterLease implements WriterLease {
     }
     if (System.nanoTime() - validUntilNanos.get() >= 0) {
       throw new SourceException(
-          Reason.UNAVAILABLE, "The lease for " + identity.getTarget() + " could not be renewed.");
+          Reason.UNAVAILABLE,
+          "The lease for " + requestTemplate.getTarget() + " could not be renewed.");
     }
   }
 
   @Override
   public void close() {
-    lostReason = "The lease for " + identity.getTarget() + " is released.";
+    lostReason = "The lease for " + requestTemplate.getTarget() + " is released.";
     renewal.closeAndRun(() -> updater.send(newRequest(Step.STEP_RELEASE).build(), RELEASE_TIMEOUT));
   }
 }

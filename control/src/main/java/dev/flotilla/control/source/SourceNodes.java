@@ -55,10 +55,10 @@ final class SourceNodes implements AutoCloseable {
     /** Four reads of one megabyte each fill the connection's flow-control window. */
     CHECKPOINT(4);
 
-    final int limit;
+    final int maxConcurrentReads;
 
-    ReadKind(int limit) {
-      this.limit = limit;
+    ReadKind(int maxConcurrentReads) {
+      this.maxConcurrentReads = maxConcurrentReads;
     }
   }
 
@@ -93,7 +93,7 @@ final class SourceNodes implements AutoCloseable {
       throws InterruptedException {
     Semaphore limiter =
         limiters.computeIfAbsent(
-            new LimiterKey(address, kind), _ -> new Semaphore(kind.limit, true));
+            new LimiterKey(address, kind), _ -> new Semaphore(kind.maxConcurrentReads, true));
     limiter.acquire();
     try {
       return call.apply(stub(address, timeout));

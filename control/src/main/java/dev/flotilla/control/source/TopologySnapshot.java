@@ -15,7 +15,7 @@ import java.util.Optional;
  * @param answers one response per reachable node; never empty
  */
 record TopologySnapshot(List<Answer> answers) {
-  private static final String META = "meta";
+  private static final String METADATA_GROUP_NAME = "meta";
 
   record Answer(String address, NodeStatus status, ClusterLayout layout) {}
 
@@ -50,7 +50,7 @@ record TopologySnapshot(List<Answer> answers) {
 
   Optional<LocatedReplica> metaLeader() {
     return answers.getFirst().layout().getGroupsList().stream()
-        .filter(group -> group.getName().equals(META))
+        .filter(group -> group.getName().equals(METADATA_GROUP_NAME))
         .flatMap(meta -> replicasOf(meta.getId()).stream())
         .filter(LocatedReplica::isLeader)
         .findFirst();

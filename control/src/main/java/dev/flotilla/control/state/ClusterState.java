@@ -45,14 +45,14 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ClusterState {
   private final MetaCopy copy;
-  private final ClusterLayout table;
+  private final ClusterLayout slotTableRecord;
   private final SlotTable slots;
   private final ClusterLevel level;
   private final SortedMap<Integer, GroupLayout> groups;
-  private final SortedMap<Integer, GroupSpec> specs;
+  private final SortedMap<Integer, GroupSpec> groupSpecs;
   private final SortedMap<Integer, NodeSpec> nodes;
-  private final SortedMap<Integer, Move> moves;
-  private final SortedMap<Integer, HealthMark> health;
+  private final SortedMap<Integer, Move> slotMoves;
+  private final SortedMap<Integer, HealthMark> healthMarks;
 
   /**
    * The cached result of {@link #desiredSlots}, computed lazily because most readers never need it.
@@ -61,16 +61,16 @@ public final class ClusterState {
 
   private ClusterState(MetaCopy copy) {
     this.copy = copy;
-    table = record(StateKeys.SLOTS, ClusterLayout.parser()).orElseThrow();
-    slots = SlotTable.of(table);
+    slotTableRecord = record(StateKeys.SLOTS, ClusterLayout.parser()).orElseThrow();
+    slots = SlotTable.of(slotTableRecord);
     level =
-        record(StateKeys.LEVEL, ClusterLevel.parser())
+        record(StateKeys.FEATURE_LEVEL, ClusterLevel.parser())
             .orElse(ClusterLevel.newBuilder().setLevel(Levels.V0_1).build());
     groups = records(StateKeys.GROUPS, GroupLayout.parser());
-    specs = records(StateKeys.SPECS, GroupSpec.parser());
+    groupSpecs = records(StateKeys.GROUP_SPECS, GroupSpec.parser());
     nodes = records(StateKeys.NODES, NodeSpec.parser());
-    moves = records(StateKeys.MOVES, Move.parser());
-    health = records(StateKeys.HEALTH, HealthMark.parser());
+    slotMoves = records(StateKeys.SLOT_MOVES, Move.parser());
+    healthMarks = records(StateKeys.HEALTH, HealthMark.parser());
   }
 
   /**
@@ -106,7 +106,7 @@ public final class ClusterState {
     }
   }
 
-  public MetaCopy copy() {
+  public MetaCopy rawEntries() {
     return copy;
   }
 
@@ -120,7 +120,7 @@ public final class ClusterState {
     return entry == null ? 0 : entry.revision();
   }
 
-  public int level() {
+  public int featureLevel() {
     return level.getLevel();
   }
 
@@ -141,7 +141,7 @@ public final class ClusterState {
    * Returns whether slot migration has been enabled, after which nodes reject clients that are too
    * old to support it.
    */
-  public boolean movesAllowed() {
+  public boolean slotMigrationEnabled() {
     return level.getMovesAllowed();
   }
 
@@ -149,8 +149,8 @@ public final class ClusterState {
    * Returns the stored slot table, which includes each group's epoch (slot assignment version) but
    * not the list of groups.
    */
-  public ClusterLayout table() {
-    return table;
+  public ClusterLayout slotTableRecord() {
+    return slotTableRecord;
   }
 
   /** Returns the current owner of each slot. */
@@ -217,7 +217,8 @@ public final class ClusterState {
    * lets one node restart at a time) has expired.
    */
   public Optional<Restart> restart() {
-    return record(StateKeys.RESTART, Restart.parser()).filter(restart -> restart.getNode() != 0);
+    return record(StateKeys.RESTART_PERMIT, Restart.parser())
+        .filter(restart -> restart.getNode() != 0);
   }
 
   /**
@@ -239,8 +240,8 @@ public final class ClusterState {
    * Returns the desired state of every group that ever existed, by id. The map is empty at feature
    * level 2.
    */
-  public SortedMap<Integer, GroupSpec> specs() {
-    return specs;
+  public SortedMap<Integer, GroupSpec> groupSpecs() {
+    return groupSpecs;
   }
 
   /**
@@ -252,21 +253,21 @@ public final class ClusterState {
   }
 
   /** Returns the moves (slot migrations) in progress, by source group id. */
-  public SortedMap<Integer, Move> moves() {
-    return moves;
+  public SortedMap<Integer, Move> slotMoves() {
+    return slotMoves;
   }
 
   /**
    * Returns the health records of the nodes that are suspect, dead or degraded, by id. The map is
    * empty below feature level 4.
    */
-  public SortedMap<Integer, HealthMark> health() {
-    return health;
+  public SortedMap<Integer, HealthMark> healthMarks() {
+    return healthMarks;
   }
 
   /** Returns the group with the given name, unless it has been removed. */
   public Optional<GroupSpec> groupNamed(String name) {
-    return specs.values().stream()
+    return groupSpecs.values().stream()
         .filter(spec -> spec.getState() != GroupState.GROUP_STATE_REMOVED)
         .filter(spec -> spec.getName().equals(name))
         .findFirst();
@@ -293,7 +294,7 @@ public final class ClusterState {
   public SortedSet<Integer> hostsOf(int group) {
     SortedSet<Integer> hosts = new TreeSet<>();
     members(group).forEach(member -> hosts.add(member.getNode()));
-    GroupSpec spec = specs.get(group);
+    GroupSpec spec = groupSpecs.get(group);
     if (spec != null && spec.hasReplicaMove()) {
       hosts.add(spec.getReplicaMove().getTo());
     }
@@ -331,9 +332,9 @@ public final class ClusterState {
   }
 
   /** Returns what {@link #desiredSlots} will be once the bootstrapping groups are active. */
-  public SlotTable finalSlots() {
+  public SlotTable eventualSlots() {
     Predicate<GroupSpec> bootstrapping = spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING;
-    return specs.values().stream().noneMatch(bootstrapping)
+    return groupSpecs.values().stream().noneMatch(bootstrapping)
         ? desiredSlots()
         : ring(bootstrapping.or(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE));
   }
@@ -352,7 +353,7 @@ public final class ClusterState {
   }
 
   private List<RingGroup> ringGroups(Predicate<GroupSpec> onRing) {
-    return specs.values().stream()
+    return groupSpecs.values().stream()
         .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV && spec.getWeight() > 0)
         .filter(onRing)
         .map(spec ->

@@ -69,9 +69,9 @@ public record InitialClusterState(
    *     table, which would cause an unrequested migration
    */
   public StateChange upgrade(ClusterState old) {
-    if (old.level() >= Levels.V0_2) {
+    if (old.featureLevel() >= Levels.V0_2) {
       return new StateChange(old)
-          .put(LEVEL.toBuilder().setMovesAllowed(old.movesAllowed()).build());
+          .put(LEVEL.toBuilder().setMovesAllowed(old.slotMigrationEnabled()).build());
     }
     if (!Ring.table(ring, 1).owners().equals(old.slots().owners())) {
       throw new IllegalArgumentException(
@@ -89,7 +89,7 @@ public record InitialClusterState(
     }
     desiredState(groups.values())
         .forEach((key, record) -> {
-          if (key.equals(StateKeys.LEVEL) || old.revisionOf(key) == 0) {
+          if (key.equals(StateKeys.FEATURE_LEVEL) || old.revisionOf(key) == 0) {
             change.put(key, record);
           }
         });
@@ -98,10 +98,10 @@ public record InitialClusterState(
 
   private SortedMap<String, MessageLite> desiredState(Collection<GroupLayout> groups) {
     SortedMap<String, MessageLite> records = new TreeMap<>();
-    records.put(StateKeys.LEVEL, LEVEL);
+    records.put(StateKeys.FEATURE_LEVEL, LEVEL);
     records.put(StateKeys.SETTINGS, settings);
     for (GroupLayout group : groups) {
-      records.put(StateKeys.SPECS + group.getId(), spec(group));
+      records.put(StateKeys.GROUP_SPECS + group.getId(), spec(group));
     }
     for (NodeSpec node : nodes) {
       records.put(

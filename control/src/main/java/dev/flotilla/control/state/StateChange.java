@@ -49,7 +49,7 @@ public final class StateChange {
   }
 
   public StateChange put(GroupSpec spec) {
-    return put(StateKeys.SPECS + spec.getId(), spec);
+    return put(StateKeys.GROUP_SPECS + spec.getId(), spec);
   }
 
   public StateChange put(GroupLayout group) {
@@ -62,7 +62,7 @@ public final class StateChange {
 
   /** Writes the record of a slot migration, under its source group. */
   public StateChange put(Move move) {
-    return put(StateKeys.MOVES + move.getSource(), move);
+    return put(StateKeys.SLOT_MOVES + move.getSource(), move);
   }
 
   public StateChange put(ClusterLayout table) {
@@ -71,7 +71,7 @@ public final class StateChange {
 
   /** Writes the feature level, the cluster-wide version that enables new formats. */
   public StateChange put(ClusterLevel level) {
-    return put(StateKeys.LEVEL, level);
+    return put(StateKeys.FEATURE_LEVEL, level);
   }
 
   public StateChange put(Settings settings) {
@@ -106,7 +106,7 @@ public final class StateChange {
    * writes.
    */
   public ClusterState result(long revision) {
-    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(baseState.copy().entries());
+    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(baseState.rawEntries().entries());
     writes.forEach((key, record) ->
         record.ifPresentOrElse(
             written -> entries.put(key, new MetaCopy.Entry(written.toByteString(), revision)),

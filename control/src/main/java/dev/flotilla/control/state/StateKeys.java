@@ -11,12 +11,12 @@ public final class StateKeys {
   public static final String SLOTS = PREFIX + "slots";
 
   /** The feature level, which is the cluster-wide version that enables new formats. */
-  public static final String LEVEL = PREFIX + "level";
+  public static final String FEATURE_LEVEL = PREFIX + "level";
 
   public static final String SETTINGS = PREFIX + "settings";
 
   /** The lease that lets one node at a time restart. */
-  public static final String RESTART = PREFIX + "restart";
+  public static final String RESTART_PERMIT = PREFIX + "restart";
 
   /** The start time and statistics of the last change that required slots to migrate. */
   public static final String RESHARDING = PREFIX + "resharding";
@@ -47,12 +47,12 @@ public final class StateKeys {
   public static final String GROUPS = PREFIX + "groups/";
 
   /** The desired state of each group. */
-  public static final String SPECS = PREFIX + "specs/";
+  public static final String GROUP_SPECS = PREFIX + "specs/";
 
   public static final String NODES = PREFIX + "nodes/";
 
   /** The slot migrations in progress, by source group. */
-  public static final String MOVES = PREFIX + "moves/";
+  public static final String SLOT_MOVES = PREFIX + "moves/";
 
   public static final String HEALTH = PREFIX + "health/";
 

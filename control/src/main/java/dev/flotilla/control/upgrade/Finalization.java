@@ -76,7 +76,7 @@ public final class Finalization {
   }
 
   private CompletableFuture<Result> raiseLevel(ClusterState state, UpgradeReport report) {
-    if (state.level() >= Levels.NEWEST) {
+    if (state.featureLevel() >= Levels.NEWEST) {
       return CompletableFuture.completedFuture(new Done(false));
     }
     StateChange change;

@@ -191,7 +191,7 @@ final class BackupRecordsTest {
     nowMillis += 86_400_000;
     assertThat(backUp("nightly").getBackupIntervalMillis()).isEqualTo(86_400_000);
 
-    for (int i = 1; i < BackupRecords.MAX_WATCHED_TARGETS; i++) {
+    for (int i = 1; i < BackupRecords.HARD_MAX_TARGETS; i++) {
       nowMillis++;
       write(
           "service " + i,

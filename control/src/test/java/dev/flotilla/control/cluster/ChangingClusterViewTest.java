@@ -60,7 +60,7 @@ final class ChangingClusterViewTest {
   private void setStateOfG2(GroupState state) {
     StateChange change =
         new StateChange(cluster.state)
-            .put(cluster.state.specs().get(2).toBuilder().setState(state).build());
+            .put(cluster.state.groupSpecs().get(2).toBuilder().setState(state).build());
     cluster.apply(
         state == GroupState.GROUP_STATE_REMOVED ? change.delete(StateKeys.GROUPS + 2) : change);
   }

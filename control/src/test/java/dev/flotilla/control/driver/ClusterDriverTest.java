@@ -131,9 +131,9 @@ class ClusterDriverTest {
     cluster.beforeCommit = () -> cluster.down.add(1);
     drive();
     cluster.pass(A_WHILE);
-    assertThat(cluster.state.specs().get(2).getReplicaMove().getTo()).isEqualTo(1);
+    assertThat(cluster.state.groupSpecs().get(2).getReplicaMove().getTo()).isEqualTo(1);
     assertThat(cluster.memberChanges).isEmpty();
-    cluster.pass(PlacementSettings.DEFAULT.targetTimeout());
+    cluster.pass(PlacementSettings.DEFAULT.destinationTimeout());
     assertThat(cluster.nodesOf("g2")).containsExactly(2, 5, 6);
     assertThat(cluster.state.nodeNamed("n4")).isEmpty();
   }
@@ -184,11 +184,11 @@ class ClusterDriverTest {
     cluster.beforeCommit = () -> cluster.troubles.put(1, trouble);
     drive();
     cluster.pass(A_WHILE);
-    assertThat(cluster.state.specs().get(2).getReplicaMove().getTo()).isEqualTo(1);
+    assertThat(cluster.state.groupSpecs().get(2).getReplicaMove().getTo()).isEqualTo(1);
     assertThat(steps()).contains("moving the replica of g2 from n4 to n1: " + reason);
     List<Integer> targets = new ArrayList<>();
-    cluster.followers.add(state -> targets.add(state.specs().get(2).getReplicaMove().getTo()));
-    cluster.pass(PlacementSettings.DEFAULT.targetTimeout());
+    cluster.followers.add(state -> targets.add(state.groupSpecs().get(2).getReplicaMove().getTo()));
+    cluster.pass(PlacementSettings.DEFAULT.destinationTimeout());
     assertThat(targets).as("the move ends, so that the group's members can change").contains(0);
     assertThat(cluster.nodesOf("g2")).doesNotContain(1);
   }

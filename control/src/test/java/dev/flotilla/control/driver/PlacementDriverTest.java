@@ -75,7 +75,7 @@ class PlacementDriverTest {
   }
 
   private int points(int group) {
-    return cluster.state.specs().get(group).getShare().getPoints();
+    return cluster.state.groupSpecs().get(group).getShare().getPoints();
   }
 
   @Test
@@ -154,7 +154,7 @@ class PlacementDriverTest {
 
     cluster.pass(A_MOMENT);
     assertThat(heard).contains("started move the leadership of meta from n1 to n3");
-    assertThat(cluster.state.health()).isEmpty();
+    assertThat(cluster.state.healthMarks()).isEmpty();
   }
 
   @Test
@@ -215,7 +215,7 @@ class PlacementDriverTest {
     cluster.apply(new StateChange(cluster.state).put(old));
     List<String> written = new ArrayList<>();
     cluster.followers.add(
-        state -> written.add(state.specs() + " " + state.copy().entries().keySet()));
+        state -> written.add(state.groupSpecs() + " " + state.rawEntries().entries().keySet()));
     drive();
     cluster.down.add(6);
     cluster.operations.removeNode("n1", NOW).join();
@@ -238,7 +238,7 @@ class PlacementDriverTest {
     cluster.pass(A_MOMENT);
     assertThat(List.of(points(1), points(2))).containsExactly(244, 0);
     assertThat(cluster.state.desiredSlots().slotCount(1)).isBetween(slots * 9 / 10, slots - 1);
-    assertThat(cluster.state.movesAllowed()).isTrue();
+    assertThat(cluster.state.slotMigrationEnabled()).isTrue();
     assertThat(waits()).containsExactly("slots are moving already");
   }
 

@@ -30,7 +30,7 @@ final class HealthMonitorTest {
   private void assertNothingIsWrittenFor(Duration time) {
     long revision = scene.cluster.state.revision();
     scene.cluster.pass(time);
-    assertThat(scene.cluster.state.health()).isEmpty();
+    assertThat(scene.cluster.state.healthMarks()).isEmpty();
     assertThat(scene.cluster.state.revision()).isEqualTo(revision);
   }
 
@@ -52,7 +52,8 @@ final class HealthMonitorTest {
       scene.pauses.put(1, HealthScene.STUTTER);
       assertThat(untilDegraded(1)).as("seed %d", seed).isBetween(ofSeconds(30), ofSeconds(42));
       assertThat(scene.degraded()).containsExactly(1);
-      assertThat(scene.health(1).mark().getSymptom()).isEqualTo(Symptom.SYMPTOM_PROCESS_PAUSES);
+      assertThat(scene.health(1).storedHealth().getSymptom())
+          .isEqualTo(Symptom.SYMPTOM_PROCESS_PAUSES);
     }
   }
 
@@ -132,7 +133,7 @@ final class HealthMonitorTest {
       scene.cluster.pass(ofSeconds(1));
       assertThat(scene.degraded()).isEmpty();
     }
-    assertThat(scene.cluster.state.health()).isEmpty();
+    assertThat(scene.cluster.state.healthMarks()).isEmpty();
   }
 
   @Test
@@ -149,7 +150,7 @@ final class HealthMonitorTest {
     scene.cluster.pass(ofMinutes(1));
     assertThat(scene.health(1).reason()).startsWith("it is recovering; earlier its network loses");
     assertThat(scene.health(1).isHealthy()).isFalse();
-    assertThat(scene.until(() -> scene.cluster.state.health().isEmpty()))
+    assertThat(scene.until(() -> scene.cluster.state.healthMarks().isEmpty()))
         .isBetween(ofMinutes(4), ofSeconds(4 * 60 + 15));
   }
 
@@ -200,13 +201,15 @@ final class HealthMonitorTest {
     assertThat(scene.monitor.reports().hasResponded(3)).isFalse();
     assertThat(scene.until(() -> scene.health(3).isDead()))
         .isBetween(ofSeconds(599), ofSeconds(601));
-    assertThat(scene.cluster.state.health().get(3).getLiveness()).isEqualTo(Liveness.LIVENESS_DEAD);
+    assertThat(scene.cluster.state.healthMarks().get(3).getLiveness())
+        .isEqualTo(Liveness.LIVENESS_DEAD);
     assertThat(scene.degraded()).isEmpty();
 
     scene.driveFrom(2);
     assertThat(scene.until(() -> scene.health(3).isDead())).isBetween(ofSeconds(1), ofSeconds(3));
     scene.cluster.down.clear();
-    assertThat(scene.until(() -> scene.cluster.state.health().isEmpty())).isLessThan(ofSeconds(1));
+    assertThat(scene.until(() -> scene.cluster.state.healthMarks().isEmpty()))
+        .isLessThan(ofSeconds(1));
   }
 
   @Test
@@ -252,7 +255,7 @@ final class HealthMonitorTest {
     scene.pauses.put(1, nanos -> Math.max(nanos, end));
     scene.cluster.pass(ofMinutes(11).plusSeconds(1));
     assertThat(scene.health(3).state()).isEqualTo("suspect");
-    assertThat(scene.cluster.state.health()).containsOnlyKeys(3);
+    assertThat(scene.cluster.state.healthMarks()).containsOnlyKeys(3);
   }
 
   @Test

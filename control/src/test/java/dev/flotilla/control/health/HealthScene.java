@@ -97,7 +97,7 @@ final class HealthScene {
             "test",
             cluster.state.slots(),
             cluster.state.groups().values().stream().map(Layout::view).toList(),
-            cluster.state.level(),
+            cluster.state.featureLevel(),
             true);
     for (int id : List.of(BALANCER, OTHER_BALANCER)) {
       RouterEnvironment environment = environment(id, () -> true);
@@ -226,7 +226,7 @@ final class HealthScene {
 
   /** As {@code meta} records them. */
   List<Integer> degraded() {
-    return cluster.state.health().entrySet().stream()
+    return cluster.state.healthMarks().entrySet().stream()
         .filter(mark -> mark.getValue().getDegradedSinceMillis() != 0)
         .map(Map.Entry::getKey)
         .toList();

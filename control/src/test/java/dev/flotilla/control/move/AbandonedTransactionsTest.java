@@ -134,7 +134,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
   }
 
   @Override
-  public Set<Integer> unfinishedGroups() {
+  public Set<Integer> groupsWithUnfinishedTransactions() {
     Set<Integer> groups = new TreeSet<>(scene.groups.keySet());
     groups.removeIf(id -> scene.group(id).leader.unfinished().isEmpty());
     return groups;
@@ -182,7 +182,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     pass(600);
     assertThat(txn.commit()).isEqualTo(Status.STATUS_FENCED);
     assertThat(txn.values()).containsExactly("absent", "absent");
-    assertThat(unfinishedGroups()).isEmpty();
+    assertThat(groupsWithUnfinishedTransactions()).isEmpty();
     assertThat(aborts).isEqualTo(1);
   }
 
@@ -197,7 +197,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     assertThat(young.commit()).isEqualTo(Status.STATUS_OK);
     pass(5_000);
     assertThat(young.values()).containsExactly("1", "1");
-    assertThat(unfinishedGroups()).isEmpty();
+    assertThat(groupsWithUnfinishedTransactions()).isEmpty();
     assertThat(aborts).isEqualTo(1);
   }
 
@@ -211,7 +211,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     role = Role.ROLE_LEADER;
     pass(600);
     assertThat(txn.values()).containsExactly("1", "1");
-    assertThat(unfinishedGroups()).isEmpty();
+    assertThat(groupsWithUnfinishedTransactions()).isEmpty();
   }
 
   @Test
@@ -227,7 +227,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     scene.group(2).skewMillis = 3_000;
     startResolver();
     pass(1_000);
-    assertThat(unfinishedGroups()).containsExactly(1);
+    assertThat(groupsWithUnfinishedTransactions()).containsExactly(1);
     assertThat(txn.values()).containsExactly("1", "1");
   }
 
@@ -241,7 +241,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     scene.group(2).down = false;
     pass(2_000);
     assertThat(txn.values()).containsExactly("1", "1");
-    assertThat(unfinishedGroups()).isEmpty();
+    assertThat(groupsWithUnfinishedTransactions()).isEmpty();
   }
 
   @Test
@@ -262,7 +262,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     assertThat(scene.calls).as("two pages and one probe in each round").isLessThanOrEqualTo(30);
     scene.group(3).down = false;
     pass(5_000);
-    assertThat(unfinishedGroups()).isEmpty();
+    assertThat(groupsWithUnfinishedTransactions()).isEmpty();
   }
 
   @ParameterizedTest
@@ -284,7 +284,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     pass(400);
     startMoves();
     scene.settle();
-    scene.runUntil(() -> unfinishedGroups().isEmpty());
+    scene.runUntil(() -> groupsWithUnfinishedTransactions().isEmpty());
     pass(2_000);
     assertThat(committed).isNotEmpty().allMatch(txn -> txn.values().equals(List.of("1", "1")));
     assertThat(open).isNotEmpty().allMatch(txn -> txn.values().equals(List.of("absent", "absent")));
@@ -312,7 +312,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     pass(3_000);
     assertThat(scene.ownerOf(moving)).isEqualTo(3);
     assertThat(txn.values()).containsExactly("1", "1");
-    assertThat(unfinishedGroups()).isEmpty();
+    assertThat(groupsWithUnfinishedTransactions()).isEmpty();
   }
 
   private void startMoves() {

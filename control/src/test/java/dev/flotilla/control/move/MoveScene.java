@@ -135,7 +135,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   }
 
   private GroupSpec.Builder spec(int group) {
-    return Objects.requireNonNull(cluster.state.specs().get(group)).toBuilder();
+    return Objects.requireNonNull(cluster.state.groupSpecs().get(group)).toBuilder();
   }
 
   LoggedGroup group(int id) {
@@ -174,7 +174,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   void runUntil(BooleanSupplier condition) {
     for (long end = cluster.millis() + 600_000; !condition.getAsBoolean(); ) {
       if (cluster.millis() > end) {
-        throw new AssertionError("not within ten minutes; moves: " + cluster.state.moves());
+        throw new AssertionError("not within ten minutes; moves: " + cluster.state.slotMoves());
       }
       cluster.pass(Duration.ofMillis(10));
     }
@@ -184,7 +184,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   void settle() {
     runUntil(() ->
         cluster.millis() % 100 == 0
-            && cluster.state.moves().isEmpty()
+            && cluster.state.slotMoves().isEmpty()
             && cluster.state.slots().owners().equals(cluster.state.desiredSlots().owners()));
     groups.forEach((id, group) -> {
       group.failOver();
@@ -267,7 +267,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   }
 
   @Override
-  public long distanceNanos() {
+  public long wanRttNanos() {
     return Duration.ofMillis(distanceMillis).toNanos();
   }
 

@@ -46,7 +46,7 @@ class ClusterOperationsTest {
   }
 
   private GroupState stateOf(int group) {
-    return cluster.state.specs().get(group).getState();
+    return cluster.state.groupSpecs().get(group).getState();
   }
 
   @Test
@@ -56,12 +56,12 @@ class ClusterOperationsTest {
 
     assertThat(result.nodes()).as("n1 to n3 also have meta").containsExactly("n4", "n5", "n6");
     assertThat(stateOf(4)).isEqualTo(GroupState.GROUP_STATE_FOUNDING);
-    assertThat(cluster.state.specs().get(4).getFounders(0).getIncarnation()).isEqualTo(104);
+    assertThat(cluster.state.groupSpecs().get(4).getFounders(0).getIncarnation()).isEqualTo(104);
     assertThat(result.slots())
-        .isEqualTo(cluster.state.finalSlots().slotCount(4))
+        .isEqualTo(cluster.state.eventualSlots().slotCount(4))
         .isBetween(3500, 4700);
     assertThat(result.bytes()).isBetween(250L << 20, 350L << 20);
-    assertThat(cluster.state.movesAllowed()).isTrue();
+    assertThat(cluster.state.slotMigrationEnabled()).isTrue();
     assertThat(cluster.state.desiredSlots().slotCount(4)).as("not before it is founded").isZero();
     assertThat(add("g5").join().nodes()).containsExactly("n7", "n8", "n9");
   }
@@ -216,7 +216,7 @@ class ClusterOperationsTest {
     assertThat(
             operations.addGroup(new NewGroup("events", "mvcc", 0, List.of()), NOW).join().slots())
         .isZero();
-    assertThat(cluster.state.movesAllowed()).as("clients of 0.1 go on").isFalse();
+    assertThat(cluster.state.slotMigrationEnabled()).as("clients of 0.1 go on").isFalse();
     assertRefused(
         () -> operations.removeGroup("events", false, NOW), Kind.CONFLICT, "--delete-data");
     operations.removeGroup("events", true, NOW).join();
@@ -238,7 +238,7 @@ class ClusterOperationsTest {
 
   @Test
   void nothingChangesBeforeTheUpgradeIsFinalized() {
-    cluster.apply(new StateChange(cluster.state).delete(StateKeys.LEVEL));
+    cluster.apply(new StateChange(cluster.state).delete(StateKeys.FEATURE_LEVEL));
     assertRefused(() -> add("g4"), Kind.CONFLICT, "flotilla upgrade finalize");
     assertThat(operations.overview().join().level()).isEqualTo(2);
   }
@@ -295,7 +295,7 @@ class ClusterOperationsTest {
     cluster.apply(
         new StateChange(cluster.state)
             .put(
-                cluster.state.table().toBuilder()
+                cluster.state.slotTableRecord().toBuilder()
                     .clearSlotOwners()
                     .addAllSlotOwners(owners)
                     .build()));
@@ -335,7 +335,7 @@ class ClusterOperationsTest {
   void aGroupOfOneVoterIsNoModelForTheNext() {
     add("g4", "n1").join();
     assertThat(add("g5").join().nodes()).as("while it is founded").hasSize(3);
-    GroupSpec.Builder small = cluster.state.specs().get(4).toBuilder();
+    GroupSpec.Builder small = cluster.state.groupSpecs().get(4).toBuilder();
     cluster.apply(
         new StateChange(cluster.state).put(small.setState(GroupState.GROUP_STATE_ACTIVE).build()));
     assertThat(add("g6").join().nodes()).hasSize(3);

@@ -58,7 +58,7 @@ final class ColocatedLeadersTest {
   void aPausedPlannerTransfersNothing() {
     cluster.set("paused", "true");
     assertThat(cluster.steps()).hasSize(2);
-    assertThat(cluster.plan().due()).isEmpty();
+    assertThat(cluster.plan().startableSteps()).isEmpty();
   }
 
   @Test
@@ -73,7 +73,7 @@ final class ColocatedLeadersTest {
   void aSetWithAMissingVoterDelaysNoOtherTransfer() {
     cluster.addNodes("", "", "", "").addGroup(4, 5, 6).addGroup(4, 5, 7).addGroup(4, 6, 7);
     cluster.fail(NodeHealth.SUSPECT, 3);
-    assertThat(cluster.plan().due())
+    assertThat(cluster.plan().startableSteps())
         .anyMatch(step -> step.rule().movesLeader() && step.from() == 4);
   }
 }

@@ -166,7 +166,7 @@ final class ModelCluster {
   ClusterState state() {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
     entries.put(StateKeys.SLOTS, TABLE);
-    entries.put(StateKeys.LEVEL, entry(ClusterLevel.newBuilder().setLevel(level).build()));
+    entries.put(StateKeys.FEATURE_LEVEL, entry(ClusterLevel.newBuilder().setLevel(level).build()));
     entries.put(StateKeys.PLACEMENT, entry(settings.storeIn(Placement.getDefaultInstance())));
     nodes.forEach((id, node) -> entries.put(StateKeys.NODES + id, entry(node.spec.build())));
     groups.forEach((id, group) -> {
@@ -174,7 +174,7 @@ final class ModelCluster {
       group.voters.forEach(
           voter -> layout.getMembersBuilder().addMembersBuilder().setNode(voter).setVoter(true));
       entries.put(StateKeys.GROUPS + id, entry(layout.build()));
-      entries.put(StateKeys.SPECS + id, entry(group.spec.build()));
+      entries.put(StateKeys.GROUP_SPECS + id, entry(group.spec.build()));
     });
     records.forEach((key, record) -> entries.put(key, entry(record)));
     return ClusterState.of(new MetaCopy(1, entries)).orElseThrow();
@@ -241,7 +241,7 @@ final class ModelCluster {
 
   /** Records the due steps as running. */
   void start(Plan plan) {
-    for (PlanStep step : plan.due()) {
+    for (PlanStep step : plan.startableSteps()) {
       history.add(step);
       GroupSpec.Builder spec = group(step.group()).spec;
       Cause cause = Cause.newBuilder().setRule(step.rule().text()).build();
@@ -289,7 +289,7 @@ final class ModelCluster {
   Plan settle() {
     for (int round = 0; round < 500; round++) {
       Plan plan = plan();
-      if (plan.due().isEmpty() && plan.drained().isEmpty()) {
+      if (plan.startableSteps().isEmpty() && plan.drained().isEmpty()) {
         return plan;
       }
       start(plan);
@@ -297,7 +297,7 @@ final class ModelCluster {
       groups.values().forEach(group -> group.spec.clearLeaderMove());
       nowMillis += 3_600_000;
     }
-    throw new AssertionError("the plan does not become empty: " + plan().due());
+    throw new AssertionError("the plan does not become empty: " + plan().startableSteps());
   }
 
   /** By node, for those that are alive and stay. */

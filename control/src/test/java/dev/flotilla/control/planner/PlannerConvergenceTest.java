@@ -109,7 +109,7 @@ class PlannerConvergenceTest {
 
   private static void assertBrakesHold(Plan plan) {
     List<PlanStep> moves = new ArrayList<>(plan.running());
-    moves.addAll(plan.due());
+    moves.addAll(plan.startableSteps());
     moves.removeIf(step -> !step.rule().movesReplica());
     assertThat(moves).map(PlanStep::group).doesNotHaveDuplicates();
     assertThat(moves).map(PlanStep::to).doesNotHaveDuplicates();

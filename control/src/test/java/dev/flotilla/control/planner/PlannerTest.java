@@ -32,7 +32,7 @@ class PlannerTest {
   }
 
   private List<String> due() {
-    return cluster.plan().due().stream().map(ModelCluster::text).toList();
+    return cluster.plan().startableSteps().stream().map(ModelCluster::text).toList();
   }
 
   private void drain(int node) {
@@ -48,7 +48,7 @@ class PlannerTest {
         .containsExactly("repair g1 3>0: it may come back; 10 min to go (dead-after)");
     cluster.fail(DEAD, 3);
     assertThat(cluster.steps()).containsExactly("repair g1 3>6");
-    assertThat(cluster.plan().due().getFirst().reason()).isEqualTo("n3 is dead");
+    assertThat(cluster.plan().startableSteps().getFirst().reason()).isEqualTo("n3 is dead");
   }
 
   @Test
@@ -210,7 +210,7 @@ class PlannerTest {
   void noZoneKeepsAMajorityAndNoMachineTwoVoters() {
     cluster.addNodes("a", "a", "b", "c").addGroup(1, 2, 3);
     assertThat(cluster.steps()).containsExactly("spread g1 2>4");
-    assertThat(cluster.plan().due().getFirst().reason()).contains("loss of the zone a");
+    assertThat(cluster.plan().startableSteps().getFirst().reason()).contains("loss of the zone a");
 
     cluster.nodes.values().forEach(node -> node.spec.clearZone());
     assertThat(cluster.plan().isEmpty()).isTrue();
@@ -298,7 +298,7 @@ class PlannerTest {
     aNewNode();
     Restart.Builder restart = Restart.newBuilder().setNode(3);
     cluster.records.put(
-        StateKeys.RESTART, restart.setExpiresAtMillis(cluster.nowMillis + 1).build());
+        StateKeys.RESTART_PERMIT, restart.setExpiresAtMillis(cluster.nowMillis + 1).build());
     assertThat(cluster.steps()).isNotEmpty().allMatch(it -> it.endsWith("n3 is being restarted"));
     cluster.fail(DEAD, 3);
     assertThat(due()).isEmpty();
@@ -315,7 +315,7 @@ class PlannerTest {
     cluster.group(2).spec.getReplicaMoveBuilder().setFrom(2).setTo(4);
     cluster.node(1).health = DEGRADED;
     assertThat(due()).containsExactlyInAnyOrder("evacuate g1 1>2", "evacuate g2 1>3");
-    assertThat(cluster.plan().due().getFirst().reason())
+    assertThat(cluster.plan().startableSteps().getFirst().reason())
         .isEqualTo("n1 is degraded: it loses packets");
   }
 

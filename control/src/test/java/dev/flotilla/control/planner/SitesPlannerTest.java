@@ -59,7 +59,7 @@ class SitesPlannerTest {
     cluster.addGroup(2, 1, 3).addGroup(6, 5, 4).group(1).spec.setName("meta");
 
     assertThat(cluster.steps()).containsExactly("prefer g2 6>4", "prefer g1 2>1");
-    assertThat(cluster.plan().due().getFirst().reason())
+    assertThat(cluster.plan().startableSteps().getFirst().reason())
         .isEqualTo("the site a comes before that of n6");
     assertThat(cluster.settle().isEmpty()).isTrue();
   }
@@ -86,7 +86,9 @@ class SitesPlannerTest {
     assertThat(steps(PlacementRule.PREFER)).containsExactly("prefer g1 3>4");
 
     cluster.node(3).health = DEGRADED;
-    assertThat(cluster.plan().due()).map(ModelCluster::text).containsExactly("evacuate g1 3>4");
+    assertThat(cluster.plan().startableSteps())
+        .map(ModelCluster::text)
+        .containsExactly("evacuate g1 3>4");
   }
 
   @Test
@@ -131,7 +133,7 @@ class SitesPlannerTest {
 
     NodeReports late = cluster.reports();
     late.nodes().put(1, before.nodes().get(1));
-    assertThat(cluster.plan(late).due()).as("its last report is from before").isEmpty();
+    assertThat(cluster.plan(late).startableSteps()).as("its last report is from before").isEmpty();
   }
 
   private List<String> stepsWhen(int node, Consumer<ReplicaStatus.Builder> change) {
@@ -140,7 +142,9 @@ class SitesPlannerTest {
     change.accept(status.getReplicasBuilder(0));
     SortedMap<Integer, NodeStatus> nodes = new TreeMap<>(reports.nodes());
     nodes.put(node, status.build());
-    return cluster.plan(new NodeReports(nodes)).due().stream().map(ModelCluster::text).toList();
+    return cluster.plan(new NodeReports(nodes)).startableSteps().stream()
+        .map(ModelCluster::text)
+        .toList();
   }
 
   /** An outage of a second causes an election, but is too short to count as a silence. */
@@ -175,11 +179,11 @@ class SitesPlannerTest {
     for (int i = 0; i < 40; i++) {
       cluster.addGroup(2, 1, 3);
     }
-    assertThat(cluster.set("paused", "true").plan().due()).isEmpty();
+    assertThat(cluster.set("paused", "true").plan().startableSteps()).isEmpty();
 
-    assertThat(cluster.set("paused", "false").plan().due()).hasSize(32);
+    assertThat(cluster.set("paused", "false").plan().startableSteps()).hasSize(32);
     cluster.start(cluster.plan());
-    assertThat(cluster.plan().due()).isEmpty();
+    assertThat(cluster.plan().startableSteps()).isEmpty();
   }
 
   @Test
@@ -295,7 +299,7 @@ class SitesPlannerTest {
   }
 
   private void settleWithoutNewMajorities() {
-    for (int round = 0; !cluster.plan().due().isEmpty(); round++) {
+    for (int round = 0; !cluster.plan().startableSteps().isEmpty(); round++) {
       assertThat(round).as(() -> "rounds; left: " + cluster.steps()).isLessThan(200);
       cluster.start(cluster.plan());
       for (ModelCluster.Group group : cluster.groups.values()) {

@@ -74,7 +74,7 @@ final class RestartPermitTest {
         () ->
             meta.apply(
                 new StateChange(meta.state)
-                    .put(meta.state.specs().get(1).toBuilder().setReplicaMove(move).build()));
+                    .put(meta.state.groupSpecs().get(1).toBuilder().setReplicaMove(move).build()));
 
     assertThat(refusal(ann, 2)).isNotEmpty();
   }

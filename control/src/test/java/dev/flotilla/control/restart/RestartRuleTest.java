@@ -82,7 +82,7 @@ final class RestartRuleTest {
     ReplicaMove move = ReplicaMove.newBuilder().setFrom(3).setTo(4).build();
     state =
         new StateChange(state)
-            .put(state.specs().get(1).toBuilder().setReplicaMove(move).build())
+            .put(state.groupSpecs().get(1).toBuilder().setReplicaMove(move).build())
             .result();
     assertThat(obstacles(2)).containsExactly("the members of g1 are changing");
 

@@ -62,14 +62,14 @@ final class FinalizationTest implements StateStore {
   void everyFolderIsRaisedBeforeTheLevelAndARepetitionFinishesTheJob() {
     failingDisk = 2;
     assertThat(run(false)).isEqualTo(new Finalization.Interrupted(List.of("n2: disk full")));
-    assertThat(state.level()).isEqualTo(2);
+    assertThat(state.featureLevel()).isEqualTo(2);
 
     failingDisk = 0;
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(run(false)).isEqualTo(new Finalization.Done(false));
     assertThat(steps).containsExactly("n1", "n3", "n2", "meta");
-    assertThat(state.level()).isEqualTo(7);
-    assertThat(state.movesAllowed()).isFalse();
+    assertThat(state.featureLevel()).isEqualTo(7);
+    assertThat(state.slotMigrationEnabled()).isFalse();
   }
 
   @Test
@@ -90,9 +90,9 @@ final class FinalizationTest implements StateStore {
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
 
     assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
-    assertThat(state.level()).isEqualTo(7);
-    assertThat(state.movesAllowed()).isTrue();
-    assertThat(state.specs()).isEqualTo(before.specs());
+    assertThat(state.featureLevel()).isEqualTo(7);
+    assertThat(state.slotMigrationEnabled()).isTrue();
+    assertThat(state.groupSpecs()).isEqualTo(before.groupSpecs());
   }
 
   @Test
@@ -125,7 +125,7 @@ final class FinalizationTest implements StateStore {
     nodes.get(3).clearBalancers();
     assertThat(run(false)).isEqualTo(new Finalization.Done(true));
     assertThat(steps).containsExactly("n1", "n2", "n3", "meta");
-    assertThat(state.level()).isEqualTo(7);
+    assertThat(state.featureLevel()).isEqualTo(7);
   }
 
   @Test
@@ -219,7 +219,7 @@ final class FinalizationTest implements StateStore {
 
   private static ClusterState level2() {
     SortedMap<String, MetaCopy.Entry> entries =
-        new TreeMap<>(genesis(RING).state().copy().entries());
+        new TreeMap<>(genesis(RING).state().rawEntries().entries());
     entries
         .keySet()
         .removeIf(key -> !key.equals(StateKeys.SLOTS) && !key.startsWith(StateKeys.GROUPS));

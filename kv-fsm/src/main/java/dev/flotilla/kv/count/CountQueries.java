@@ -45,7 +45,7 @@ public final class CountQueries {
     }
     return result
         // The frozen flag warns the caller that neither group counts the slots being handed over.
-        .setFrozen(state.transfers().hasSlotsInHandover())
+        .setFrozen(state.slotMigrations().hasSlotsInHandover())
         .setCount(count(query, nowMillis))
         .build();
   }
@@ -58,10 +58,10 @@ public final class CountQueries {
     }
     if (query.hasDatabase()) {
       if (canUseDueCounter()) {
-        if (!counters.due().advance(records.expiry(), nowMillis)) {
+        if (!counters.dueKeyCounter().advance(records.expiry(), nowMillis)) {
           return count.setState(KeyspaceCount.State.STATE_COUNTING_EXPIRED);
         }
-        totals.addAll(-1, counters.due().totals());
+        totals.addAll(-1, counters.dueKeyCounter().totals());
       } else if (!subtractExpired(totals, nowMillis)) {
         return count.setState(KeyspaceCount.State.STATE_EXPIRY_BACKLOG);
       }
@@ -82,8 +82,8 @@ public final class CountQueries {
    * of large transactions suspend the expiry of some keys, which the counter does not track.
    */
   private boolean canUseDueCounter() {
-    return !state.transfers().hasMovingSlots()
-        && !state.deferredExpiry().canResume()
+    return !state.slotMigrations().hasMovingSlots()
+        && !state.deferredExpiry().hasEntriesToReinsert()
         && records.intents().count() == 0;
   }
 
@@ -91,14 +91,14 @@ public final class CountQueries {
   private boolean subtractExpired(DatabaseTotals totals, long nowMillis) {
     List<ExpiryIndex.DueEntry> entries = records.expiry().due(nowMillis, MAX_DUE_RECORDS + 1);
     // Entries that expired during a move are missing from the index until they are reinserted.
-    if (entries.size() > MAX_DUE_RECORDS || state.deferredExpiry().canResume()) {
+    if (entries.size() > MAX_DUE_RECORDS || state.deferredExpiry().hasEntriesToReinsert()) {
       return false;
     }
     for (ExpiryIndex.DueEntry due : entries) {
       byte[] key = due.recordKey();
       int database = DueKeyCounter.databaseOf(key);
       if (database != Databases.NONE
-          && !state.transfers().isMoving(KeyCodec.slotOf(key))
+          && !state.slotMigrations().isMoving(KeyCodec.slotOf(key))
           && !records.intents().suspendsExpiry(KeyCodec.slotOf(key), KeyCodec.userKey(key))) {
         totals.add(-1, database, due.atMillis());
       }
@@ -115,12 +115,12 @@ public final class CountQueries {
   private OptionalLong oldestLockMillis(int database, long nowMillis) {
     ByteString prefix = Databases.prefix(database);
     LongStream intentTimes =
-        records.intents().writtenAtMillis(database, slot -> !state.transfers().isMoving(slot));
+        records.intents().writtenAtMillis(database, slot -> !state.slotMigrations().isMoving(slot));
     LongStream lockTimes =
         records.locks().locksFrom(prefix).stream()
             .takeWhile(lock -> lock.key().startsWith(prefix))
             .filter(lock -> lock.writes() || lock.isPastExpiry(nowMillis))
-            .filter(lock -> !state.transfers().isMoving(lock.lock().getSlot()))
+            .filter(lock -> !state.slotMigrations().isMoving(lock.lock().getSlot()))
             .mapToLong(lock -> lock.isPastExpiry(nowMillis) ? 0 : preparedAtMillis(lock));
     return LongStream.concat(lockTimes, intentTimes).min();
   }

@@ -2,7 +2,7 @@ package dev.flotilla.kv.count;
 
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
-import dev.flotilla.kv.move.Transfer;
+import dev.flotilla.kv.move.MoveState;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.KeyCodec;
@@ -32,7 +32,7 @@ public final class DatabaseCounters implements KeyListener {
 
   private final KvEngine engine;
   private final MovableState state;
-  private final DueKeyCounter due;
+  private final DueKeyCounter dueKeyCounter;
   private SlotSetCounter stored = ofAllSlots();
 
   // These two in-memory counters cover the slots that were moving at the time of the last query.
@@ -44,12 +44,12 @@ public final class DatabaseCounters implements KeyListener {
   public DatabaseCounters(KvEngine engine, MovableState state) {
     this.engine = engine;
     this.state = state;
-    due = new DueKeyCounter(state);
+    dueKeyCounter = new DueKeyCounter(state);
   }
 
   /** Returns the counter of keys that have expired but are still stored. */
-  public DueKeyCounter due() {
-    return due;
+  public DueKeyCounter dueKeyCounter() {
+    return dueKeyCounter;
   }
 
   private static SlotSetCounter ofAllSlots() {
@@ -71,7 +71,7 @@ public final class DatabaseCounters implements KeyListener {
     outgoing = ofNoSlots();
     incoming = ofNoSlots();
     expiredKeys = 0;
-    due.reset();
+    dueKeyCounter.reset();
     if (!header.atEnd() && header.readByte() == VERSION) {
       expiredKeys = header.readNumber();
       stored.readFrom(header);
@@ -99,7 +99,7 @@ public final class DatabaseCounters implements KeyListener {
     // The expiry of a key in a moving slot is counted by the group that serves the slot.
     if (before != null
         && !before.isLive(state.clockMillis())
-        && !state.transfers().isMoving(KeyCodec.slotOf(key))) {
+        && !state.slotMigrations().isMoving(KeyCodec.slotOf(key))) {
       expiredKeys++;
     }
   }
@@ -119,8 +119,8 @@ public final class DatabaseCounters implements KeyListener {
    * Returns the totals of the slots that are not being moved, or null if a scan needs more steps.
    */
   @Nullable DatabaseTotals countServed() {
-    outgoing = counterFor(state.transfers().outgoing(), outgoing);
-    incoming = counterFor(state.transfers().incoming(), incoming);
+    outgoing = counterFor(state.slotMigrations().outgoing(), outgoing);
+    incoming = counterFor(state.slotMigrations().incoming(), incoming);
     for (SlotSetCounter counter : List.of(stored, outgoing, incoming)) {
       if (!counter.advance(engine, RECORDS_PER_QUERY)) {
         return null;
@@ -133,7 +133,7 @@ public final class DatabaseCounters implements KeyListener {
     return served;
   }
 
-  private static SlotSetCounter counterFor(Transfer move, SlotSetCounter last) {
+  private static SlotSetCounter counterFor(MoveState move, SlotSetCounter last) {
     return last.hasSlots(move.slots()) ? last : new SlotSetCounter(move.slots());
   }
 
@@ -170,11 +170,11 @@ public final class DatabaseCounters implements KeyListener {
   private boolean scanIndex(Predicate<byte[]> visitor) {
     boolean[] found = {false};
     engine.scan(
-        KeyCodec.ordered(Databases.START),
-        KeyCodec.ordered(Databases.END),
+        KeyCodec.orderedIndexKey(Databases.START),
+        KeyCodec.orderedIndexKey(Databases.END),
         (key, _) -> {
           found[0] = true;
-          return visitor.test(KeyCodec.data(KeyCodec.userKeyOfOrdered(key)));
+          return visitor.test(KeyCodec.dataKey(KeyCodec.userKeyOfIndexKey(key)));
         });
     return found[0];
   }

@@ -48,7 +48,7 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
    * Returns true if the two record keys belong to the same database, and that database is known to
    * have no due keys.
    */
-  public boolean noneDueBetween(byte[] first, byte[] last, ExpiryIndex expiry, long nowMillis) {
+  public boolean noneExpiredBetween(byte[] first, byte[] last, ExpiryIndex expiry, long nowMillis) {
     int database = Databases.of(first);
     return database != Databases.NONE
         && database == Databases.of(last)
@@ -79,7 +79,7 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
     byte[][] reached = {to};
     int[] remaining = {ENTRIES_PER_QUERY};
     if (Arrays.compareUnsigned(from, to) < 0) {
-      state.scanArea(
+      state.scanWithinPrefix(
           from,
           to,
           (key, _) -> {

@@ -88,7 +88,7 @@ final class SlotSetCounter {
       int slot = KeyCodec.slotOf(from);
       // The visitor moves the cursor back if the budget runs out within this slot.
       cursor = firstKeyFrom(slot + 1);
-      engine.scan(from, KeyCodec.data(slot, Databases.END), this::visit);
+      engine.scan(from, KeyCodec.dataKey(slot, Databases.END), this::visit);
       budget -= SEEK_COST;
     }
   }
@@ -108,7 +108,7 @@ final class SlotSetCounter {
 
   private byte @Nullable [] firstKeyFrom(int fromSlot) {
     int slot = slots.nextSetBit(fromSlot);
-    return slot < 0 ? null : KeyCodec.data(slot, Databases.START);
+    return slot < 0 ? null : KeyCodec.dataKey(slot, Databases.START);
   }
 
   void writeTo(RecordWriter writer) {

@@ -24,7 +24,7 @@ final class CacheRecord {
   private static final int DIRTY = 2;
 
   /** Marks the end of the used part: the next record is at the buffer's beginning. */
-  private static final int END = 3;
+  private static final int WRAP_MARKER = 3;
 
   private static final int ABSENT_LENGTH = -1;
 
@@ -70,14 +70,14 @@ final class CacheRecord {
   }
 
   /** Marks that the next record is at the buffer's beginning, unless the buffer ends here. */
-  static void writeEnd(byte[] buffer, int offset) {
+  static void writeWrapMarker(byte[] buffer, int offset) {
     if (offset < buffer.length) {
-      INT.set(buffer, offset, END);
+      INT.set(buffer, offset, WRAP_MARKER);
     }
   }
 
-  static boolean isEnd(byte[] buffer, int offset) {
-    return (int) INT.get(buffer, offset) == END;
+  static boolean isWrapMarker(byte[] buffer, int offset) {
+    return (int) INT.get(buffer, offset) == WRAP_MARKER;
   }
 
   static boolean isDirty(byte[] buffer, int offset) {

@@ -76,7 +76,7 @@ final class DirtySegment implements KvWrites {
     int found = 0;
     for (long position = from; position < to; ) {
       int offset = (int) (position % buffer.length);
-      if (CacheRecord.isEnd(buffer, offset)) {
+      if (CacheRecord.isWrapMarker(buffer, offset)) {
         position += buffer.length - offset;
         continue;
       }

@@ -17,12 +17,12 @@ public final class EngineException extends StateStorageException {
     super(message, false);
   }
 
-  private EngineException(String message, boolean damage, Throwable cause) {
-    super(message, damage, cause);
+  private EngineException(String message, boolean isCorruption, Throwable cause) {
+    super(message, isCorruption, cause);
   }
 
-  private EngineException(String message, boolean damage) {
-    super(message, damage);
+  private EngineException(String message, boolean isCorruption) {
+    super(message, isCorruption);
   }
 
   /** Returns an exception that reports corrupt stored data. */

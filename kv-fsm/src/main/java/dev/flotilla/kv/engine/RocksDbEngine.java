@@ -210,7 +210,7 @@ public final class RocksDbEngine implements KvEngine {
 
   @Override
   public void reclaimSpace() {
-    database.reclaimer.request();
+    database.reclaimer.requestCompaction();
   }
 
   @Override
@@ -218,7 +218,8 @@ public final class RocksDbEngine implements KvEngine {
     RocksDbReclaimer reclaimer = database.reclaimer;
     // Read steps (the records visited) are counted by the cache in front of this engine, so 0 is
     // reported.
-    return new Usage(reclaimer.diskBytes(), reclaimer.isRequested(), 0, reclaimer.writeStats());
+    return new Usage(
+        reclaimer.diskBytes(), reclaimer.isCompactionRequested(), 0, reclaimer.writeStats());
   }
 
   @Override

@@ -108,11 +108,11 @@ final class RocksDbReclaimer implements AutoCloseable {
   }
 
   /** Requests a compaction, however little space it would reclaim. */
-  void request() {
+  void requestCompaction() {
     requests.incrementAndGet();
   }
 
-  boolean isRequested() {
+  boolean isCompactionRequested() {
     return completedRequests < requests.get();
   }
 

@@ -35,7 +35,13 @@ public final class RocksDbResources implements AutoCloseable {
     /**
      * The defaults, with which nine nodes in one process use less than 100 MB of RocksDB memory.
      */
-    public static final Options DEFAULT = new Options(80L << 20, 48L << 20, 8L << 20, 1, 1);
+    public static final Options DEFAULT =
+        new Options(
+            /* cacheBytes= */ 80L << 20,
+            /* memtableBytes= */ 48L << 20,
+            /* memtableBytesPerEngine= */ 8L << 20,
+            /* flushThreads= */ 1,
+            /* compactionThreads= */ 1);
   }
 
   /**
@@ -100,7 +106,7 @@ public final class RocksDbResources implements AutoCloseable {
    * call is cheap if there are none.
    */
   public void reclaimRequestedSpace() {
-    runEach(reclaimers.stream().filter(RocksDbReclaimer::isRequested).toList());
+    runEach(reclaimers.stream().filter(RocksDbReclaimer::isCompactionRequested).toList());
   }
 
   /** Runs all given reclaimers even if some fail, and then throws the first failure. */

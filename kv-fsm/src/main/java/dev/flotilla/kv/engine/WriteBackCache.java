@@ -273,7 +273,7 @@ final class WriteBackCache {
     int size = CacheRecord.size(key.length, capacity);
     int offset = offset(head);
     if (offset + size > buffer.length) {
-      CacheRecord.writeEnd(buffer, offset);
+      CacheRecord.writeWrapMarker(buffer, offset);
       head += buffer.length - offset; // records do not wrap around
       offset = 0;
     }

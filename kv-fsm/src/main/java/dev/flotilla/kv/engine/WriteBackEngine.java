@@ -62,7 +62,7 @@ public final class WriteBackEngine implements KvEngine {
   private long treeBytes;
 
   /** The key ranges known to consist mostly of tombstones, which scans jump over. */
-  private final SparseRanges sparse = new SparseRanges(new Layers());
+  private final SparseRanges sparseRanges = new SparseRanges(new Layers());
 
   /** The bytes that the dirty records will free in the engine. */
   private long freedBytes;
@@ -149,7 +149,7 @@ public final class WriteBackEngine implements KvEngine {
       shortLived.drain(this::buffer);
     }
     long tombstonesBefore = skippedTombstones();
-    sparse.scan(from, to, visitor);
+    sparseRanges.scan(from, to, visitor);
     readSteps.add(1 + skippedTombstones() - tombstonesBefore);
   }
 
@@ -230,7 +230,7 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   private void buffer(byte[] key, byte[] value) {
-    sparse.onWrite(key, value);
+    sparseRanges.onWrite(key, value);
     if (!isFrequentlyScanned(key)) {
       cache.put(key, value);
       return;
@@ -248,7 +248,7 @@ public final class WriteBackEngine implements KvEngine {
     engine.write(writes);
     writes.replay((key, value) -> {
       cache.invalidate(key);
-      sparse.onWrite(key, value);
+      sparseRanges.onWrite(key, value);
     });
   }
 
@@ -295,7 +295,7 @@ public final class WriteBackEngine implements KvEngine {
     flushCallback = null;
     cache.clear();
     shortLived.clear();
-    sparse.clear();
+    sparseRanges.clear();
     freedBytes = 0;
     newBytes = 0;
     tree = newTree();

@@ -61,8 +61,8 @@ public final class IntentResolution {
     return recordsLeft <= 0 || bytesLeft <= 0;
   }
 
-  private boolean resolveSlot(SlotLock listed) {
-    int slot = listed.getSlot();
+  private boolean resolveSlot(SlotLock decidedLock) {
+    int slot = decidedLock.getSlot();
     IntentHeader header = records.intents().header(slot, attempt);
     if (header == null || isBudgetExhausted()) {
       return header == null;
@@ -70,7 +70,7 @@ public final class IntentResolution {
     // A header's lock number is the slot's revision when the header was created. The request
     // carries the number that the commit decision recorded, or 0 to roll back. A header that a
     // delayed duplicate of a lock request has recreated has another number, and is rolled back too.
-    header = header.withOutcome(listed.getNumber() == header.lockNumber());
+    header = header.withOutcome(decidedLock.getNumber() == header.lockNumber());
     for (SlotRecord intent : nextIntents(slot, header)) {
       if (isBudgetExhausted()
           || !resolveIntent(slot, intent, header.outcome() == IntentHeader.Outcome.COMMITTED)) {
@@ -106,7 +106,7 @@ public final class IntentResolution {
    */
   private boolean resolveIntent(int slot, SlotRecord stored, boolean commits) {
     IntentRecord intent = IntentRecord.parse(Objects.requireNonNull(stored.value()));
-    byte[] recordKey = KeyCodec.data(slot, KeyCodec.keyOfIntent(stored.key()));
+    byte[] recordKey = KeyCodec.dataKey(slot, KeyCodec.keyOfIntent(stored.key()));
     LockRecord.Entry entry = intent.entry();
     PartsId staged = intent.stagedParts();
     if (staged != null) {

@@ -68,9 +68,9 @@ public final class IntentSteps {
     }
     // Part is the wire name of a subtransaction. KEEP_OUTCOME means that only its status, and not
     // each result, is stored for retries.
-    Part part = Part.newBuilder().addAllOps(step.getOpsList()).setLarge(true).build();
+    Part subTxnMessage = Part.newBuilder().addAllOps(step.getOpsList()).setLarge(true).build();
     SubTransaction subTxn =
-        new SubTransaction(group, records, part, Keep.KEEP_OUTCOME, group.clockMillis())
+        new SubTransaction(group, records, subTxnMessage, Keep.KEEP_OUTCOME, group.clockMillis())
             .setLargeTransaction(true);
     CommandResult refusal = subTxn.validate();
     if (refusal != null) {
@@ -188,7 +188,7 @@ public final class IntentSteps {
    * suspends expiry and would otherwise make the key reappear.
    */
   private @Nullable DataRecord readAndPurgeExpired(int slot, ByteString key) {
-    byte[] recordKey = KeyCodec.data(slot, key);
+    byte[] recordKey = KeyCodec.dataKey(slot, key);
     KeyState state = new KeyState(records.data(recordKey), 0, group.clockMillis());
     if (state.stored() != null && state.live() == null) {
       // Delete the record without a new revision or a delete event.
@@ -199,7 +199,7 @@ public final class IntentSteps {
 
   private CommandResult stage(LargeStep step) {
     for (Command op : step.getOpsList()) {
-      QuotaRule fullQuota = group.quotas().fullQuotaFor(op, KeyCodec.data(keyOf(op)));
+      QuotaRule fullQuota = group.quotas().fullQuotaFor(op, KeyCodec.dataKey(keyOf(op)));
       if (fullQuota != null) {
         return QuotaLimits.refusal(fullQuota.getPrefix());
       }
@@ -217,7 +217,8 @@ public final class IntentSteps {
       intent = before.withStaged(group.revision(slot), 0);
       records.replace(KeyCodec.intent(slot, attempt, put.getKey()), before, intent);
     }
-    DataRecord stored = put.getKeepParts() ? records.data(KeyCodec.data(slot, put.getKey())) : null;
+    DataRecord stored =
+        put.getKeepParts() ? records.data(KeyCodec.dataKey(slot, put.getKey())) : null;
     List<PartEdit> pages = new ArrayList<>();
     for (PartEdit edit : put.getEditsList()) {
       if (!edit.getDelete()) {
@@ -244,7 +245,7 @@ public final class IntentSteps {
           // A bit mask of the Redis databases that the writes affect.
           int databases = 0;
           for (LockRecord.Entry write : writes) {
-            int database = Databases.of(KeyCodec.data(slot, write.key()));
+            int database = Databases.of(KeyCodec.dataKey(slot, write.key()));
             databases |= database == Databases.NONE ? 0 : 1 << database;
             IntentRecord intent = Objects.requireNonNull(intents.get(slot, attempt, write.key()));
             if (!intent.isPrepared()) {

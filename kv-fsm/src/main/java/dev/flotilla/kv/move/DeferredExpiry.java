@@ -34,7 +34,7 @@ public final class DeferredExpiry {
   /** Finds the slots that have deferred entries. Must be called after loading the state. */
   void load() {
     slots.clear();
-    if (!state.transfers().hasEverMoved()) {
+    if (!state.slotMigrations().hasEverMoved()) {
       return;
     }
     for (int from = 0; from < Slots.COUNT; from = slots.length()) {
@@ -50,7 +50,7 @@ public final class DeferredExpiry {
     expiry.remove(due.atMillis(), due.recordKey());
     byte[] atMillis = new byte[Long.BYTES];
     RecordKeys.putLong(atMillis, 0, due.atMillis());
-    state.staged().put(KeyCodec.deferred(due.recordKey()), atMillis);
+    state.stagedWrites().put(KeyCodec.deferredExpiryKey(due.recordKey()), atMillis);
     slots.set(KeyCodec.slotOf(due.recordKey()));
   }
 
@@ -59,26 +59,26 @@ public final class DeferredExpiry {
     return slots.get(slot);
   }
 
-  /** Returns whether {@link #resume} has entries to reinsert. */
-  public boolean canResume() {
-    return nextResumableSlot() >= 0;
+  /** Returns whether {@link #reinsert} has entries to reinsert. */
+  public boolean hasEntriesToReinsert() {
+    return nextSlotToReinsert() >= 0;
   }
 
   /**
    * Reinserts a limited number of entries, of slots that are no longer moving, into the expiry
    * index.
    */
-  public void resume(ExpiryIndex expiry) {
+  public void reinsert(ExpiryIndex expiry) {
     int remaining = MAX_ENTRIES_PER_STEP;
-    for (int slot = nextResumableSlot(); slot >= 0 && remaining > 0; slot = nextResumableSlot()) {
+    for (int slot = nextSlotToReinsert(); slot >= 0 && remaining > 0; slot = nextSlotToReinsert()) {
       List<ExpiryIndex.DueEntry> entries = read(slot, slot + 1, remaining + 1);
       if (entries.size() <= remaining) {
         slots.clear(slot);
       }
       for (ExpiryIndex.DueEntry due : entries.subList(0, Math.min(remaining, entries.size()))) {
         byte[] key = due.recordKey();
-        state.staged().delete(KeyCodec.deferred(key));
-        if (new SlotRecord(key, state.get(key)).indexedAtMillis() == due.atMillis()) {
+        state.stagedWrites().delete(KeyCodec.deferredExpiryKey(key));
+        if (new SlotRecord(key, state.get(key)).expiryIndexMillis() == due.atMillis()) {
           expiry.add(due.atMillis(), key);
         }
       }
@@ -86,9 +86,9 @@ public final class DeferredExpiry {
     }
   }
 
-  private int nextResumableSlot() {
+  private int nextSlotToReinsert() {
     int slot = slots.nextSetBit(0);
-    while (slot >= 0 && state.transfers().isMoving(slot)) {
+    while (slot >= 0 && state.slotMigrations().isMoving(slot)) {
       slot = slots.nextSetBit(slot + 1);
     }
     return slot;
@@ -97,8 +97,8 @@ public final class DeferredExpiry {
   /** Returns up to {@code limit} deferred entries of the slots {@code [from, to)}. */
   public List<ExpiryIndex.DueEntry> read(int from, int to, int limit) {
     List<ExpiryIndex.DueEntry> entries = new ArrayList<>();
-    state.scanArea(
-        KeyCodec.deferred(KeyCodec.slot(from)),
+    state.scanWithinPrefix(
+        KeyCodec.deferredExpiryKey(KeyCodec.slotRevisionKey(from)),
         (key, value) -> {
           byte[] recordKey = KeyCodec.recordOf(key);
           return KeyCodec.slotOf(recordKey) < to

@@ -17,7 +17,7 @@ public abstract class MovableState extends ReplicatedState {
   @SuppressWarnings("this-escape") // The constructor only stores the reference.
   private final DeferredExpiry deferredExpiry = new DeferredExpiry(this);
 
-  private Transfers transfers = Transfers.NONE;
+  private MoveStates slotMigrations = MoveStates.NONE;
 
   /**
    * Produces the records that an outgoing move copies to its target, or null if no export is
@@ -30,11 +30,11 @@ public abstract class MovableState extends ReplicatedState {
   }
 
   /** Returns the version of the slot assignment, or 0 before the first assignment. */
-  protected abstract long epoch();
+  protected abstract long slotTableEpoch();
 
   /**
-   * Returns whether the group owns the slot. A move's source owns a slot until {@link #release},
-   * even after it has stopped serving the slot.
+   * Returns whether the group owns the slot. A move's source owns a slot until {@link
+   * #releaseSlots}, even after it has stopped serving the slot.
    */
   protected abstract boolean owns(int slot);
 
@@ -42,10 +42,10 @@ public abstract class MovableState extends ReplicatedState {
   protected abstract byte[] ownedBitmap();
 
   /** Takes ownership of the slots of an incoming move, and notifies watchers. */
-  protected abstract void acquire(BitSet slots, MovedIn arrival);
+  protected abstract void acquireSlots(BitSet slots, MovedIn arrival);
 
   /** Gives up ownership of the slots of an outgoing move. */
-  protected abstract void release(BitSet slots, long moveEpoch);
+  protected abstract void releaseSlots(BitSet slots, long moveEpoch);
 
   /** Returns the index of the log entry that is being applied. */
   protected abstract long entryIndex();
@@ -62,8 +62,8 @@ public abstract class MovableState extends ReplicatedState {
   @Override
   public void load() {
     super.load();
-    byte[] moves = get(KeyCodec.TRANSFERS);
-    transfers = moves == null ? Transfers.NONE : Transfers.decode(moves);
+    byte[] moves = get(KeyCodec.MOVE_STATES);
+    slotMigrations = moves == null ? MoveStates.NONE : MoveStates.decode(moves);
     exporter = null; // An existing exporter would have missed the changes in the loaded state.
     deferredExpiry.load();
   }
@@ -75,17 +75,18 @@ public abstract class MovableState extends ReplicatedState {
     }
   }
 
-  public final Transfers transfers() {
-    return transfers;
+  public final MoveStates slotMigrations() {
+    return slotMigrations;
   }
 
-  public final void setTransfers(Transfers changed) {
-    if (changed.outgoing().awaitsDecision() != transfers.outgoing().awaitsDecision()
-        || changed.incoming().awaitsDecision() != transfers.incoming().awaitsDecision()) {
+  public final void setSlotMigrations(MoveStates changed) {
+    if (changed.outgoing().awaitsCommitOrAbort() != slotMigrations.outgoing().awaitsCommitOrAbort()
+        || changed.incoming().awaitsCommitOrAbort()
+            != slotMigrations.incoming().awaitsCommitOrAbort()) {
       servedSlotsChanged();
     }
-    transfers = changed;
-    staged().put(KeyCodec.TRANSFERS, changed.encode());
+    slotMigrations = changed;
+    stagedWrites().put(KeyCodec.MOVE_STATES, changed.encode());
   }
 
   /** Returns the expiries that are postponed until their slot's move ends. */

@@ -30,8 +30,8 @@ final class MoveAnswers {
     return of(MoveStatus.MOVE_STATUS_REFUSED).setMessage(reason);
   }
 
-  static MoveResult.Builder busyWith(Transfer transfer) {
-    return refused("move " + transfer.id() + " has not ended");
+  static MoveResult.Builder busyWith(MoveState move) {
+    return refused("move " + move.id() + " has not ended");
   }
 
   static MoveResult.Builder badSlots() {

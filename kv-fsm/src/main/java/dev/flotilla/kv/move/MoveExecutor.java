@@ -7,7 +7,7 @@ import static dev.flotilla.kv.move.MoveAnswers.outdatedStep;
 import static dev.flotilla.kv.move.MoveAnswers.refused;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.kv.move.Transfer.Phase;
+import dev.flotilla.kv.move.MoveState.Phase;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.RecordStore;
@@ -78,7 +78,7 @@ public final class MoveExecutor {
     if (id <= 0) {
       return refused("the move's id is out of range");
     }
-    if (state.epoch() == 0) {
+    if (state.slotTableEpoch() == 0) {
       return refused("it has no settings yet");
     }
     return switch (command.getStepCase()) {
@@ -95,7 +95,7 @@ public final class MoveExecutor {
   // ---- the source ----
 
   private MoveResult.Builder freeze(long id, Freeze freeze) {
-    Transfer outgoing = state.transfers().outgoing();
+    MoveState outgoing = state.slotMigrations().outgoing();
     if (id <= outgoing.id()) {
       return outgoing.isInPhase(id, Phase.FROZEN) ? ok() : outdatedStep();
     }
@@ -112,23 +112,23 @@ public final class MoveExecutor {
     // Write the cached client sessions first. They would otherwise be written at the end of the
     // apply batch, which may also contain the Trim.
     sessions.flush();
-    setOutgoing(Transfer.of(id, Phase.FROZEN, slots, state.entryIndex()));
+    setOutgoing(MoveState.of(id, Phase.FROZEN, slots, state.entryIndex()));
     return ok();
   }
 
   private MoveResult.Builder release(long id, Release release) {
-    Transfer outgoing = state.transfers().outgoing();
+    MoveState outgoing = state.slotMigrations().outgoing();
     if (!outgoing.isInPhase(id, Phase.FROZEN)) {
       return id <= outgoing.id() ? outdatedStep() : refused("it has not frozen the slots");
     }
-    state.release(outgoing.slots(), release.getEpoch());
-    setOutgoing(Transfer.of(id, Phase.RELEASED, outgoing.slots(), outgoing.frozenIndex()));
+    state.releaseSlots(outgoing.slots(), release.getEpoch());
+    setOutgoing(MoveState.of(id, Phase.RELEASED, outgoing.slots(), outgoing.frozenIndex()));
     state.setExporter(null);
     return ok();
   }
 
   private MoveResult.Builder abortOutgoing(long id) {
-    Transfer outgoing = state.transfers().outgoing();
+    MoveState outgoing = state.slotMigrations().outgoing();
     if (!outgoing.isInPhase(id, Phase.FROZEN)) {
       if (id <= outgoing.id()) {
         return outdatedStep();
@@ -137,7 +137,7 @@ public final class MoveExecutor {
         return busyWith(outgoing);
       }
     }
-    setOutgoing(Transfer.done(id));
+    setOutgoing(MoveState.done(id));
     state.setExporter(null);
     return ok();
   }
@@ -145,7 +145,7 @@ public final class MoveExecutor {
   // ---- the target ----
 
   private MoveResult.Builder importPage(long id, ImportPage command) {
-    Transfer incoming = state.transfers().incoming();
+    MoveState incoming = state.slotMigrations().incoming();
     Page page = command.getPage();
     if (id > incoming.id()) {
       BitSet slots = MoveAnswers.slots(command.getSlotsList());
@@ -158,7 +158,7 @@ public final class MoveExecutor {
       if (slots.stream().anyMatch(this::isInUse)) {
         return refused("it still holds some of the slots");
       }
-      return importPage(Transfer.of(id, Phase.COPYING, slots, 0), page);
+      return importPage(MoveState.of(id, Phase.COPYING, slots, 0), page);
     }
     if (incoming.isInPhase(id, Phase.READY) && page.getNumber() <= incoming.pages()) {
       return page.hasSeal() ? verifyDigest(incoming.digest(), page) : ok();
@@ -168,11 +168,11 @@ public final class MoveExecutor {
 
   private boolean isInUse(int slot) {
     return state.owns(slot)
-        || state.transfers().isMoving(slot)
-        || state.get(KeyCodec.slot(slot)) != null;
+        || state.slotMigrations().isMoving(slot)
+        || state.get(KeyCodec.slotRevisionKey(slot)) != null;
   }
 
-  private MoveResult.Builder importPage(Transfer incoming, Page page) {
+  private MoveResult.Builder importPage(MoveState incoming, Page page) {
     if (page.getNumber() <= incoming.pages()) {
       return page.hasSeal() ? refused("the last page did not seal the move") : ok();
     }
@@ -199,7 +199,7 @@ public final class MoveExecutor {
     MoveResult.Builder result = page.hasSeal() ? verifyDigest(digest, page) : ok();
     boolean sealed = page.hasSeal() && result.getStatus() == MoveStatus.MOVE_STATUS_OK;
     setIncoming(
-        new Transfer(
+        new MoveState(
             incoming.id(),
             sealed ? Phase.READY : Phase.COPYING,
             incoming.slots(),
@@ -217,14 +217,14 @@ public final class MoveExecutor {
   }
 
   private MoveResult.Builder activate(long id, Activate activate) {
-    Transfer incoming = state.transfers().incoming();
+    MoveState incoming = state.slotMigrations().incoming();
     if (!incoming.isInPhase(id, Phase.READY)) {
       return id < incoming.id() || incoming.isInPhase(id, Phase.DONE)
           ? outdatedStep()
           : refused("it has no sealed copy of the slots");
     }
-    setIncoming(Transfer.done(id));
-    state.acquire(
+    setIncoming(MoveState.done(id));
+    state.acquireSlots(
         incoming.slots(),
         MovedIn.newBuilder()
             .setSource(activate.getSource())
@@ -235,9 +235,9 @@ public final class MoveExecutor {
   }
 
   private MoveResult.Builder abortIncoming(long id) {
-    Transfer incoming = state.transfers().incoming();
+    MoveState incoming = state.slotMigrations().incoming();
     if (incoming.isInPhase(id, Phase.COPYING) || incoming.isInPhase(id, Phase.READY)) {
-      setIncoming(Transfer.trimming(id, incoming.slots(), ByteString.EMPTY));
+      setIncoming(MoveState.trimming(id, incoming.slots(), ByteString.EMPTY));
       return ok();
     }
     if (id <= incoming.id()) {
@@ -246,29 +246,29 @@ public final class MoveExecutor {
     if (incoming.phase() != Phase.DONE) {
       return busyWith(incoming);
     }
-    setIncoming(Transfer.done(id));
+    setIncoming(MoveState.done(id));
     return ok();
   }
 
   // ---- either side ----
 
   private MoveResult.Builder trim(long id, int maxRecords) {
-    Transfer outgoing = state.transfers().outgoing();
-    Transfer incoming = state.transfers().incoming();
+    MoveState outgoing = state.slotMigrations().outgoing();
+    MoveState incoming = state.slotMigrations().incoming();
     boolean isSource = outgoing.id() == id;
-    Transfer transfer = isSource ? outgoing : incoming;
-    if (transfer.id() != id || transfer.phase() == Phase.DONE) {
+    MoveState moveState = isSource ? outgoing : incoming;
+    if (moveState.id() != id || moveState.phase() == Phase.DONE) {
       return ok().setTrimmed(true);
     }
-    if (transfer.phase() != Phase.RELEASED && transfer.phase() != Phase.TRIMMING) {
+    if (moveState.phase() != Phase.RELEASED && moveState.phase() != Phase.TRIMMING) {
       return refused("the move is not decided");
     }
     SlotScan scan =
-        SlotScan.of(state, transfer.slots(), transfer.cursor(), maxRecords, MAX_TRIM_BYTES);
+        SlotScan.of(state, moveState.slots(), moveState.cursor(), maxRecords, MAX_TRIM_BYTES);
     scan.records().forEach(record -> replace(record.key(), record.value(), null));
     boolean trimmed = scan.next().isEmpty();
-    Transfer remaining =
-        trimmed ? Transfer.done(id) : Transfer.trimming(id, transfer.slots(), scan.next());
+    MoveState remaining =
+        trimmed ? MoveState.done(id) : MoveState.trimming(id, moveState.slots(), scan.next());
     if (isSource) {
       setOutgoing(remaining);
     } else {
@@ -291,11 +291,11 @@ public final class MoveExecutor {
         key, before == null ? null : kind.parse(before), after == null ? null : kind.parse(after));
   }
 
-  private void setOutgoing(Transfer transfer) {
-    state.setTransfers(state.transfers().withOutgoing(transfer));
+  private void setOutgoing(MoveState moveState) {
+    state.setSlotMigrations(state.slotMigrations().withOutgoing(moveState));
   }
 
-  private void setIncoming(Transfer transfer) {
-    state.setTransfers(state.transfers().withIncoming(transfer));
+  private void setIncoming(MoveState moveState) {
+    state.setSlotMigrations(state.slotMigrations().withIncoming(moveState));
   }
 }

@@ -6,7 +6,7 @@ import static dev.flotilla.kv.move.MoveAnswers.outdatedStep;
 import static dev.flotilla.kv.move.MoveAnswers.refused;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.kv.move.Transfer.Phase;
+import dev.flotilla.kv.move.MoveState.Phase;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.SlotRecord;
@@ -53,16 +53,16 @@ public final class MoveQueries {
 
   public SlotReport report() {
     return SlotReport.newBuilder()
-        .setEpoch(state.epoch())
+        .setEpoch(state.slotTableEpoch())
         .setOwned(ByteString.copyFrom(state.ownedBitmap()))
-        .setOutgoing(state.transfers().outgoing().toProto())
-        .setIncoming(state.transfers().incoming().toProto())
+        .setOutgoing(state.slotMigrations().outgoing().toProto())
+        .setIncoming(state.slotMigrations().incoming().toProto())
         .setAppliedIndex(state.applied().index())
         .build();
   }
 
   private MoveResult.Builder export(long id, Export export, long nowMillis) {
-    Transfer outgoing = state.transfers().outgoing();
+    MoveState outgoing = state.slotMigrations().outgoing();
     Exporter exporter = state.exporter();
     if ((id <= outgoing.id() && !outgoing.isInPhase(id, Phase.FROZEN))
         || (exporter != null && id < exporter.moveId())) {
@@ -105,7 +105,7 @@ public final class MoveQueries {
   }
 
   private MoveResult.Builder survey(long id, Survey survey) {
-    Transfer outgoing = state.transfers().outgoing();
+    MoveState outgoing = state.slotMigrations().outgoing();
     if (id != 0 && !outgoing.isInPhase(id, Phase.RELEASED)) {
       return id > outgoing.id() || outgoing.isInPhase(id, Phase.FROZEN)
           ? refused("it has not released the slots")

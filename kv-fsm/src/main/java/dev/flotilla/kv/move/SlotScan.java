@@ -36,8 +36,9 @@ final class SlotScan {
   static SlotScan of(
       ReplicatedState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
     SlotScan scan = new SlotScan(maxRecords, maxBytes);
-    byte[] resumeAt = from.size() < KeyCodec.PREFIX_BYTES ? KeyCodec.slot(0) : from.toByteArray();
-    state.staged().scanSeries(() -> scan.read(state, slots, resumeAt));
+    byte[] resumeAt =
+        from.size() < KeyCodec.PREFIX_BYTES ? KeyCodec.slotRevisionKey(0) : from.toByteArray();
+    state.stagedWrites().scanSeries(() -> scan.read(state, slots, resumeAt));
     return scan;
   }
 
@@ -46,11 +47,11 @@ final class SlotScan {
     for (int slot = slots.nextSetBit(first);
         slot >= 0 && next == null;
         slot = slots.nextSetBit(slot + 1)) {
-      byte[] start = slot == first ? resumeAt : KeyCodec.slot(slot);
+      byte[] start = slot == first ? resumeAt : KeyCodec.slotRevisionKey(slot);
       if (recordsLeft <= 0) {
         next = start;
       } else {
-        state.scanArea(start, this::add);
+        state.scanWithinPrefix(start, this::add);
         recordsLeft -= RECORDS_PER_SEEK;
       }
     }

@@ -18,7 +18,7 @@ enum CounterOperation implements KeyOperation {
    */
   ADD {
     @Override
-    public CommandOperation description() {
+    public CommandOperation metadata() {
       return CommandOperation.ADD;
     }
 

@@ -9,7 +9,7 @@ import dev.flotilla.proto.operation.CommandOperation;
 enum ExpiryOperation implements KeyOperation {
   TOUCH {
     @Override
-    public CommandOperation description() {
+    public CommandOperation metadata() {
       return CommandOperation.TOUCH;
     }
 

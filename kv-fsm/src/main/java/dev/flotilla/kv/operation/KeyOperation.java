@@ -12,7 +12,7 @@ public interface KeyOperation {
   /**
    * Returns the accessors and properties of this kind of command, such as its key and value size.
    */
-  CommandOperation description();
+  CommandOperation metadata();
 
   /**
    * Runs the state-independent checks specific to this operation. Returns an error message, or null
@@ -40,7 +40,7 @@ public interface KeyOperation {
    * size.
    */
   default int maxValueBytes(Command command) {
-    return description().valueBytes(command);
+    return metadata().valueBytes(command);
   }
 
   /**

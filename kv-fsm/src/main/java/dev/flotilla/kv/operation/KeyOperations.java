@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Maps a command to the {@link KeyOperation} that implements it. */
 public final class KeyOperations {
   private static final Map<CommandOperation, KeyOperation> ALL =
-      byDescription(ValueOperation.values(), CounterOperation.values(), ExpiryOperation.values());
+      byMetadata(ValueOperation.values(), CounterOperation.values(), ExpiryOperation.values());
 
   private KeyOperations() {}
 
@@ -18,11 +18,11 @@ public final class KeyOperations {
     return ALL.get(CommandOperation.of(command));
   }
 
-  private static Map<CommandOperation, KeyOperation> byDescription(KeyOperation[]... families) {
+  private static Map<CommandOperation, KeyOperation> byMetadata(KeyOperation[]... families) {
     Map<CommandOperation, KeyOperation> all = new EnumMap<>(CommandOperation.class);
     for (KeyOperation[] family : families) {
       for (KeyOperation operation : family) {
-        all.put(operation.description(), operation);
+        all.put(operation.metadata(), operation);
       }
     }
     return all;

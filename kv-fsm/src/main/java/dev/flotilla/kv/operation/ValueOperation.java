@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 enum ValueOperation implements KeyOperation {
   PUT {
     @Override
-    public CommandOperation description() {
+    public CommandOperation metadata() {
       return CommandOperation.PUT;
     }
 
@@ -88,7 +88,7 @@ enum ValueOperation implements KeyOperation {
 
   DELETE {
     @Override
-    public CommandOperation description() {
+    public CommandOperation metadata() {
       return CommandOperation.DELETE;
     }
 

@@ -51,8 +51,8 @@ public final class QuotaAudit {
     Map<SlotQuota, Count> scanned = new LinkedHashMap<>();
     Map<Integer, Count> sums = new LinkedHashMap<>();
     engine.scan(
-        KeyCodec.slot(0),
-        RecordKeys.allocate(Slots.COUNT, 0),
+        KeyCodec.slotRevisionKey(0),
+        RecordKeys.allocateWithPrefix(Slots.COUNT, 0),
         (key, value) -> {
           for (QuotaState quota : quotas) {
             UsageCounter counter = Objects.requireNonNull(quota.counter(measure));

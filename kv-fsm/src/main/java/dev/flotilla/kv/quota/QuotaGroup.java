@@ -16,5 +16,5 @@ public interface QuotaGroup {
   /**
    * Returns the version of the group's slot assignment, which changes with every slot migration.
    */
-  long epoch();
+  long slotTableEpoch();
 }

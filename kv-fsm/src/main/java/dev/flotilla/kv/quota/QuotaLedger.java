@@ -90,12 +90,12 @@ public final class QuotaLedger implements KeyListener {
             new QuotaState(reader.readByte(), ByteString.copyFrom(reader.readBytes()));
         quota.setFlags(reader.readByte());
         quota.fullUntilMillis = reader.readNumber();
-        quota.loadProgress(state);
+        quota.loadStatistics(state);
         stored.add(quota);
       }
     }
     installQuotas(stored, record == null ? NO_RULES : record);
-    reassign(_ -> false, group::owns);
+    onOwnedSlotsChanged(_ -> false, group::owns);
   }
 
   private void installQuotas(List<QuotaState> next, byte[] record) {
@@ -142,7 +142,7 @@ public final class QuotaLedger implements KeyListener {
       next.add(quota);
     }
     installQuotas(next, writer.toArray());
-    state.staged().put(KeyCodec.QUOTA_RULES, rulesRecord);
+    state.stagedWrites().put(KeyCodec.QUOTA_RULES, rulesRecord);
   }
 
   private static boolean areValid(List<QuotaRule> rules) {
@@ -160,7 +160,7 @@ public final class QuotaLedger implements KeyListener {
   private QuotaState create(ByteString prefix) {
     QuotaState quota = new QuotaState(Arrays.asList(byId).indexOf(null), prefix);
     byId[quota.id] = quota;
-    quota.saveProgress(state);
+    quota.saveStatistics(state);
     return quota;
   }
 
@@ -168,7 +168,7 @@ public final class QuotaLedger implements KeyListener {
     byId[quota.id] = null;
     syncCounters(quota, EnumSet.noneOf(QuotaMeasure.class));
     accessTimes.removeAll(quota.id);
-    state.staged().delete(quota.progressKey());
+    state.stagedWrites().delete(quota.statisticsKey());
   }
 
   /**
@@ -290,7 +290,7 @@ public final class QuotaLedger implements KeyListener {
   }
 
   /** Adjusts the usage totals after a change of the slots that the group owns. */
-  public void reassign(IntPredicate ownedBefore, IntPredicate ownedAfter) {
+  public void onOwnedSlotsChanged(IntPredicate ownedBefore, IntPredicate ownedAfter) {
 
     for (QuotaMeasure measure : measuresInUse()) {
       countsBy(measure)
@@ -376,7 +376,7 @@ public final class QuotaLedger implements KeyListener {
     QuotaState quota = findByPrefix(prefix);
     if (quota != null && writes > 0) {
       quota.refusedWrites += writes;
-      quota.saveProgress(state);
+      quota.saveStatistics(state);
     }
   }
 }

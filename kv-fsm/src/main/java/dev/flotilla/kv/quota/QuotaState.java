@@ -126,18 +126,20 @@ final class QuotaState {
   /**
    * Returns whether a counter that determines rejections or evictions is still being initialized.
    */
-  boolean isCounting() {
+  boolean isInitializingCounters() {
     return !enforcedCounter().isComplete() || !evictableCounter().isComplete();
   }
 
   /** Returns the exclusive upper bound of the quota's keys in the ordered key index. */
   byte @Nullable [] indexEnd() {
     ByteString end = KeyInterval.ofPrefix(prefix).end();
-    return end == null ? RecordKeys.afterArea(KeyCodec.ORDERED_INDEX) : KeyCodec.ordered(end);
+    return end == null
+        ? RecordKeys.endOfPrefix(KeyCodec.ORDERED_INDEX)
+        : KeyCodec.orderedIndexKey(end);
   }
 
   /** Stores the numbers of evicted keys and rejected writes. */
-  void saveProgress(ReplicatedState state) {
+  void saveStatistics(ReplicatedState state) {
     RecordWriter writer =
         new RecordWriter(16)
             .writeByte(RecordFormat.VERSION)
@@ -147,9 +149,9 @@ final class QuotaState {
     UsageCounter legacy = counter(QuotaMeasure.QUOTA_MEASURE_LEGACY);
     byte[] next = legacy == null ? null : legacy.scanCursor;
     state
-        .staged()
+        .stagedWrites()
         .put(
-            progressKey(),
+            statisticsKey(),
             (next == null ? writer.writeByte(0) : writer.writeByte(1).writeBytes(next)).toArray());
   }
 
@@ -157,12 +159,12 @@ final class QuotaState {
   void saveScanPosition(ReplicatedState state, UsageCounter counter) {
     byte[] next = counter.scanCursor;
     if (counter.measure == QuotaMeasure.QUOTA_MEASURE_LEGACY) {
-      saveProgress(state);
+      saveStatistics(state);
     } else if (next == null) {
-      state.staged().delete(scanPositionKey(counter.measure));
+      state.stagedWrites().delete(scanPositionKey(counter.measure));
     } else {
       RecordWriter writer = new RecordWriter(1 + next.length).writeByte(RecordFormat.VERSION);
-      state.staged().put(scanPositionKey(counter.measure), writer.writeBytes(next).toArray());
+      state.stagedWrites().put(scanPositionKey(counter.measure), writer.writeBytes(next).toArray());
     }
   }
 
@@ -170,9 +172,9 @@ final class QuotaState {
    * Loads the statistics, and creates the usage counters with totals of 0. The flags must already
    * be set.
    */
-  void loadProgress(ReplicatedState state) {
+  void loadStatistics(ReplicatedState state) {
     RecordReader reader =
-        new RecordReader(Objects.requireNonNull(state.get(progressKey())), RecordFormat.VERSION);
+        new RecordReader(Objects.requireNonNull(state.get(statisticsKey())), RecordFormat.VERSION);
     evictedKeys = reader.readNumber();
     refusedWrites = reader.readNumber();
     for (QuotaMeasure measure : neededMeasures()) {
@@ -190,12 +192,12 @@ final class QuotaState {
     }
   }
 
-  byte[] progressKey() {
+  byte[] statisticsKey() {
     return append(KeyCodec.QUOTA_PROGRESS, id);
   }
 
   private byte[] scanPositionKey(QuotaMeasure measure) {
-    return append(progressKey(), measure.getNumber());
+    return append(statisticsKey(), measure.getNumber());
   }
 
   private static byte[] append(byte[] head, int last) {

@@ -87,7 +87,7 @@ public final class QuotaSteps {
   }
 
   public QuotaResult execute(QuotaCommand command) {
-    QuotaResult.Builder result = QuotaResult.newBuilder().setEpoch(group.epoch());
+    QuotaResult.Builder result = QuotaResult.newBuilder().setEpoch(group.slotTableEpoch());
     switch (command.getStepCase()) {
       case SET -> ledger.setRules(command.getSet());
       case COUNT -> runScanStep();
@@ -124,7 +124,7 @@ public final class QuotaSteps {
         if (counter.isComplete()) {
           continue;
         }
-        if (quota.isCounting()) {
+        if (quota.isInitializingCounters()) {
           return new PendingScan(quota, counter);
         }
         recount = recount == null ? new PendingScan(quota, counter) : recount;
@@ -138,17 +138,17 @@ public final class QuotaSteps {
       return;
     }
     List<ByteString> names = new ArrayList<>();
-    state.scanArea(
-        KeyCodec.ordered(ByteString.copyFrom(Objects.requireNonNull(counter.scanCursor))),
+    state.scanWithinPrefix(
+        KeyCodec.orderedIndexKey(ByteString.copyFrom(Objects.requireNonNull(counter.scanCursor))),
         quota.indexEnd(),
-        (key, _) -> names.add(KeyCodec.userKeyOfOrdered(key)) && names.size() <= MAX_SCAN_KEYS);
+        (key, _) -> names.add(KeyCodec.userKeyOfIndexKey(key)) && names.size() <= MAX_SCAN_KEYS);
     int next = 0;
     // The byte limit includes large values that did not have to be loaded, because all replicas
     // must stop at the same key.
     for (long bytes = 0;
         next < Math.min(names.size(), MAX_SCAN_KEYS) && bytes < MAX_SCAN_BYTES;
         next++) {
-      byte[] key = KeyCodec.data(names.get(next));
+      byte[] key = KeyCodec.dataKey(names.get(next));
       DataRecord record = Objects.requireNonNull(records.data(key));
       ledger.count(quota, counter, key, null, record);
       bytes += record.valueBytes();
@@ -168,9 +168,9 @@ public final class QuotaSteps {
     QuotaState quota = ledger.findByPrefix(goal.getPrefix());
     return quota != null
             && quota.rule.getEvicts()
-            && !quota.isCounting()
+            && !quota.isInitializingCounters()
             && goal.getMeasure() == quota.evictableCounter().measure
-            && goal.getEpoch() == group.epoch()
+            && goal.getEpoch() == group.slotTableEpoch()
             && quota.evictableCounter().bytes > Math.max(0, goal.getBytes())
         ? quota
         : null;
@@ -187,7 +187,7 @@ public final class QuotaSteps {
       quota.evictedKeys += revision == 0 ? 0 : 1;
       result.addDeletes(revision);
     }
-    quota.saveProgress(state);
+    quota.saveStatistics(state);
     result.setMore(quota.evictableCounter().bytes > evict.getGoal().getBytes());
   }
 
@@ -222,14 +222,14 @@ public final class QuotaSteps {
     if (query == null || !(query.hasUse() || (query.hasFind() && fromNode))) {
       return null;
     }
-    QuotaResult.Builder result = QuotaResult.newBuilder().setEpoch(group.epoch());
+    QuotaResult.Builder result = QuotaResult.newBuilder().setEpoch(group.slotTableEpoch());
     QuotaState quota = query.hasFind() ? quotaAboveGoal(query.getFind().getGoal()) : null;
     if (query.hasUse()) {
       addUsage(nowMillis, result);
     } else if (quota != null) {
       FindVictims find = query.getFind();
       long excess =
-          new ServedCounts(ledger, group, quota.evictableCounter().measure).bytes(quota)
+          new ServedSlotsUsage(ledger, group, quota.evictableCounter().measure).bytes(quota)
               - find.getGoal().getBytes();
       if (excess > 0) {
         new VictimSearch(engine, group, records, ledger.accessTimes(), quota, find, excess)
@@ -240,7 +240,7 @@ public final class QuotaSteps {
   }
 
   private void addUsage(long nowMillis, QuotaResult.Builder result) {
-    Map<QuotaMeasure, ServedCounts> served = new EnumMap<>(QuotaMeasure.class);
+    Map<QuotaMeasure, ServedSlotsUsage> served = new EnumMap<>(QuotaMeasure.class);
     for (QuotaState quota : ledger.all()) {
       QuotaUse.Builder usage =
           result
@@ -249,13 +249,13 @@ public final class QuotaSteps {
                   quota.rule.toBuilder()
                       // The remaining time for which the quota rejects writes.
                       .setFullMillis(Math.max(0, quota.fullUntilMillis - nowMillis)))
-              .setCounting(quota.isCounting())
+              .setCounting(quota.isInitializingCounters())
               .setEvictedKeys(quota.evictedKeys)
               .setRefusedWrites(quota.refusedWrites);
       for (UsageCounter counter : quota.counters) {
-        ServedCounts counts =
+        ServedSlotsUsage counts =
             served.computeIfAbsent(
-                counter.measure, measure -> new ServedCounts(ledger, group, measure));
+                counter.measure, measure -> new ServedSlotsUsage(ledger, group, measure));
         if (counter.measure == quota.enforcedCounter().measure) {
           usage.setBytes(counts.bytes(quota)).setKeys(counts.keys(quota));
         }

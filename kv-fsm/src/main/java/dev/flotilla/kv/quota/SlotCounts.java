@@ -39,12 +39,12 @@ final class SlotCounts {
     }
     // A negative count is dropped, because even a wrong count must not crash a replica.
     if (keys <= 0 || bytes <= 0) {
-      state.staged().delete(key);
+      state.stagedWrites().delete(key);
     } else {
       RecordWriter writer =
           new RecordWriter(1 + RecordWriter.sizeOf(bytes) + RecordWriter.sizeOf(keys));
       writer.writeByte(RecordFormat.VERSION).writeNumber(bytes).writeNumber(keys);
-      state.staged().put(key, writer.toArray());
+      state.stagedWrites().put(key, writer.toArray());
     }
   }
 
@@ -52,7 +52,7 @@ final class SlotCounts {
     for (int slot = 0; slot < Slots.COUNT; slot++) {
       byte[] key = key(slot, quota);
       if (state.get(key) != null) {
-        state.staged().delete(key);
+        state.stagedWrites().delete(key);
       }
     }
   }
@@ -60,7 +60,7 @@ final class SlotCounts {
   /** Visits the counts in these slots. The visitor must not read records. */
   void forEach(IntPredicate slots, Visitor visitor) {
     state
-        .staged()
+        .stagedWrites()
         .scanSeries(() -> {
           for (int from = 0; from < Slots.COUNT; from++) {
             int to = from;
@@ -68,7 +68,8 @@ final class SlotCounts {
               to++;
             }
             if (to > from) {
-              state.scanArea(key(from, 0), key(to, 0), (key, value) -> visit(key, value, visitor));
+              state.scanWithinPrefix(
+                  key(from, 0), key(to, 0), (key, value) -> visit(key, value, visitor));
               from = to;
             }
           }

@@ -159,9 +159,9 @@ final class VictimSearch {
    * every key was examined.
    */
   private boolean collectNames(int wanted) {
-    byte[] cursor = KeyCodec.ordered(quota.searchFrom);
+    byte[] cursor = KeyCodec.orderedIndexKey(quota.searchFrom);
     return collectNames(cursor, quota.indexEnd(), wanted)
-        && collectNames(KeyCodec.ordered(quota.prefix), cursor, wanted);
+        && collectNames(KeyCodec.orderedIndexKey(quota.prefix), cursor, wanted);
   }
 
   private boolean collectNames(byte[] from, byte @Nullable [] to, int wanted) {
@@ -170,7 +170,7 @@ final class VictimSearch {
         from,
         to,
         (key, _) -> {
-          ByteString name = KeyCodec.userKeyOfOrdered(key);
+          ByteString name = KeyCodec.userKeyOfIndexKey(key);
           if (names.size() >= wanted || nameBytes >= MAX_NAME_BYTES || namesLeft-- <= 0) {
             quota.searchFrom = name;
             complete[0] = false;
@@ -201,7 +201,7 @@ final class VictimSearch {
         quota.searchFrom = name;
         break;
       }
-      byte[] key = KeyCodec.data(name);
+      byte[] key = KeyCodec.dataKey(name);
       DataRecord record = Objects.requireNonNull(records.data(key));
       readBytes += record.isCollection() ? record.valueBytes() : record.loadedBytes().length;
       if (record.isLive(nowMillis) && evictable.includes(record)) {

@@ -64,10 +64,10 @@ public final class DueKeyIndex implements KeyListener {
       return;
     }
     if (removed != null) {
-      state.staged().delete(removed);
+      state.stagedWrites().delete(removed);
     }
     if (added != null) {
-      state.staged().putNew(added, EMPTY);
+      state.stagedWrites().putNew(added, EMPTY);
       floor = Arrays.compareUnsigned(added, floor) < 0 ? added : floor;
     }
   }
@@ -100,7 +100,7 @@ public final class DueKeyIndex implements KeyListener {
     byte[] from = fromFloor ? floor : cursor;
     List<byte[]> entries = new ArrayList<>();
     if (Arrays.compareUnsigned(from, END) < 0) {
-      state.scanArea(
+      state.scanWithinPrefix(
           from,
           END,
           (entry, _) -> entries.add(entry) && entries.size() < limit && timeOf(entry) <= nowMillis);
@@ -118,7 +118,7 @@ public final class DueKeyIndex implements KeyListener {
   /** Sums the hashes of all entries, for an audit. Slow. */
   public long digest() {
     long[] sum = {0};
-    state.scanArea(
+    state.scanWithinPrefix(
         KeyCodec.DUE_KEYS,
         END,
         (entry, value) -> {

@@ -25,7 +25,12 @@ public record IntentRecord(
     implements RecordValue {
   // An intent that is not granted yet, and has neither staged pages nor a write.
   public static final IntentRecord QUEUED =
-      new IntentRecord(false, false, 0, 0, lockOf(0, 0, PendingWrite.NONE, ByteString.EMPTY));
+      new IntentRecord(
+          /* isGranted= */ false,
+          /* keyExists= */ false,
+          /* stagedRevision= */ 0,
+          /* nextPage= */ 0,
+          lockOf(0, 0, PendingWrite.NONE, ByteString.EMPTY));
 
   public static IntentRecord granted(@Nullable DataRecord stored) {
     long expiresAtMillis = stored == null ? 0 : stored.expiresAtMillis();

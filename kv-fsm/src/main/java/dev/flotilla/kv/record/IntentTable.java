@@ -91,7 +91,7 @@ public final class IntentTable {
 
   /** Visits an attempt's intents in a slot, from a key on. */
   public void scan(int slot, Attempt attempt, ByteString from, KvEngine.Visitor visitor) {
-    state.scanArea(
+    state.scanWithinPrefix(
         KeyCodec.intent(slot, attempt, from), KeyCodec.afterIntents(slot, attempt), visitor);
   }
 
@@ -109,7 +109,7 @@ public final class IntentTable {
       return null;
     }
     List<ByteString> created = new ArrayList<>(1);
-    state.scanArea(
+    state.scanWithinPrefix(
         KeyCodec.pendingKey(start),
         end == null ? null : KeyCodec.pendingKey(end),
         (indexKey, _) -> {

@@ -52,7 +52,7 @@ public final class KeyCodec {
   public static final byte[] SLOT_TABLE = RecordKeys.group(0x01);
 
   /** The key of the state of slot migrations. */
-  public static final byte[] TRANSFERS = RecordKeys.group(0x02);
+  public static final byte[] MOVE_STATES = RecordKeys.group(0x02);
 
   /**
    * The key of the record that holds the state digest (the hash of all records) for which the
@@ -81,7 +81,7 @@ public final class KeyCodec {
 
   private KeyCodec() {}
 
-  public static byte[] slot(int slot) {
+  public static byte[] slotRevisionKey(int slot) {
     return allocateKey(slot, RecordKind.SLOT_REVISION, PREFIX_BYTES);
   }
 
@@ -92,15 +92,15 @@ public final class KeyCodec {
     return key;
   }
 
-  public static byte[] data(int slot, ByteString userKey) {
+  public static byte[] dataKey(int slot, ByteString userKey) {
     byte[] key = allocateKey(slot, RecordKind.DATA, PREFIX_BYTES + userKey.size());
     userKey.copyTo(key, PREFIX_BYTES);
     return key;
   }
 
   /** Returns the record key for a user key, computing its slot. */
-  public static byte[] data(ByteString userKey) {
-    return data(Slots.of(userKey.toByteArray()), userKey);
+  public static byte[] dataKey(ByteString userKey) {
+    return dataKey(Slots.of(userKey.toByteArray()), userKey);
   }
 
   /** Returns the exclusive upper bound of a slot's data records. */
@@ -144,7 +144,7 @@ public final class KeyCodec {
   static byte[] pendingKey(ByteString userKey) {
     RecordWriter key =
         new RecordWriter(AREA_BYTES + userKey.size())
-            .writeBytes(RecordKeys.allocate(PENDING_KEYS, 0));
+            .writeBytes(RecordKeys.allocateWithPrefix(PENDING_KEYS, 0));
     for (int i = 0; i < userKey.size(); i++) {
       key.writeByte(userKey.byteAt(i));
       if (userKey.byteAt(i) == 0) {
@@ -243,15 +243,15 @@ public final class KeyCodec {
   /**
    * Returns the ordered-index key for a user key, which is also the start of a scan from that key.
    */
-  public static byte[] ordered(ByteString userKey) {
-    byte[] key = RecordKeys.allocate(ORDERED_INDEX, userKey.size());
+  public static byte[] orderedIndexKey(ByteString userKey) {
+    byte[] key = RecordKeys.allocateWithPrefix(ORDERED_INDEX, userKey.size());
     userKey.copyTo(key, AREA_BYTES);
     return key;
   }
 
   /** Returns the ordered-index key for a data record. */
-  static byte[] ordered(byte[] dataKey) {
-    return ordered(userKey(dataKey));
+  static byte[] orderedIndexKey(byte[] dataKey) {
+    return orderedIndexKey(userKey(dataKey));
   }
 
   public static ByteString userKey(byte[] dataKey) {
@@ -259,12 +259,12 @@ public final class KeyCodec {
   }
 
   /** Extracts the user key from an ordered-index key. */
-  public static ByteString userKeyOfOrdered(byte[] indexKey) {
+  public static ByteString userKeyOfIndexKey(byte[] indexKey) {
     return UnsafeByteOperations.unsafeWrap(indexKey, AREA_BYTES, indexKey.length - AREA_BYTES);
   }
 
   /** Returns the key under which a record's expiry is deferred. */
-  public static byte[] deferred(byte[] recordKey) {
+  public static byte[] deferredExpiryKey(byte[] recordKey) {
     return inArea(DEFERRED_EXPIRY, recordKey);
   }
 
@@ -286,12 +286,14 @@ public final class KeyCodec {
   }
 
   private static byte[] inArea(int area, byte[] recordKey) {
-    byte[] key = RecordKeys.allocate(area, recordKey.length);
+    byte[] key = RecordKeys.allocateWithPrefix(area, recordKey.length);
     System.arraycopy(recordKey, 0, key, AREA_BYTES, recordKey.length);
     return key;
   }
 
-  /** Extracts the record key from a key returned by {@link #deferred} or {@link #txnIndex}. */
+  /**
+   * Extracts the record key from a key returned by {@link #deferredExpiryKey} or {@link #txnIndex}.
+   */
   public static byte[] recordOf(byte[] indexKey) {
     return Arrays.copyOfRange(indexKey, AREA_BYTES, indexKey.length);
   }
@@ -309,7 +311,7 @@ public final class KeyCodec {
   }
 
   private static byte[] allocateKey(int slot, RecordKind kind, int length) {
-    byte[] key = RecordKeys.allocate(slot, length - AREA_BYTES);
+    byte[] key = RecordKeys.allocateWithPrefix(slot, length - AREA_BYTES);
     key[2] = (byte) kind.type;
     return key;
   }

@@ -51,7 +51,7 @@ public final class LockTable {
    *     taken
    */
   public record Locks(byte[] recordKey, SlotLock lock, long preparedAtMillis) {
-    public boolean isHeader() {
+    public boolean isIntentHeader() {
       return RecordKind.of(recordKey) == RecordKind.INTENT_HEADER;
     }
   }
@@ -106,8 +106,8 @@ public final class LockTable {
     decisions.clear();
     keyBytes = 0;
     List<byte[]> recordKeys = new ArrayList<>();
-    state.scanArea(
-        RecordKeys.allocate(KeyCodec.TXN_INDEX, 0),
+    state.scanWithinPrefix(
+        RecordKeys.allocateWithPrefix(KeyCodec.TXN_INDEX, 0),
         (indexKey, _) -> recordKeys.add(KeyCodec.recordOf(indexKey)));
     for (byte[] key : recordKeys) {
       byte[] stored = state.get(key);
@@ -172,7 +172,7 @@ public final class LockTable {
   }
 
   private void updateLockedSlot(int slot) {
-    byte[] first = locks.ceilingKey(KeyCodec.slot(slot));
+    byte[] first = locks.ceilingKey(KeyCodec.slotRevisionKey(slot));
     lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
   }
 
@@ -266,7 +266,7 @@ public final class LockTable {
   }
 
   /** Returns the number of keys locked by ordinary transactions. */
-  public int ordinaryLocks() {
+  public int lockedKeysExcludingIntents() {
     return lockedKeys;
   }
 

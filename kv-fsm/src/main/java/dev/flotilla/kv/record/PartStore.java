@@ -72,7 +72,7 @@ public final class PartStore {
   public List<StoredPart> scan(int slot, PartsId id, long from, int limit) {
     List<StoredPart> found = new ArrayList<>();
     long[] bytes = {0};
-    state.scanArea(
+    state.scanWithinPrefix(
         KeyCodec.part(slot, id, from),
         upperBound(slot, id),
         (key, value) -> {
@@ -135,7 +135,7 @@ public final class PartStore {
     PartsId id = KeyCodec.partsIdOf(garbageKey);
     List<SlotRecord> found = new ArrayList<>();
     @Nullable GarbageRecord[] remainder = {null};
-    state.scanArea(
+    state.scanWithinPrefix(
         KeyCodec.part(slot, id, garbage.nextPart()),
         upperBound(slot, id),
         (key, value) -> {

@@ -57,7 +57,7 @@ public enum RecordKind {
 
     @Override
     byte[] indexKey(byte[] key, RecordValue value) {
-      return KeyCodec.ordered(key);
+      return KeyCodec.orderedIndexKey(key);
     }
 
     @Override

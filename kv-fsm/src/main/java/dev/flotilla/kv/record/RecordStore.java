@@ -155,12 +155,12 @@ public final class RecordStore {
       // Short-lived records (locks and commit decisions) are usually deleted before they reach the
       // disk.
       if (kind.isShortLived()) {
-        state.staged().putShortLived(after, EMPTY);
+        state.stagedWrites().putShortLived(after, EMPTY);
       } else {
-        state.staged().putNew(after, EMPTY);
+        state.stagedWrites().putNew(after, EMPTY);
       }
     } else if (before != null && after == null) {
-      state.staged().delete(before);
+      state.stagedWrites().delete(before);
     }
   }
 

@@ -67,7 +67,7 @@ public final class RecordSummaries {
   public void saveDigest() {
     if (generation != 0) {
       state
-          .staged()
+          .stagedWrites()
           .put(KeyCodec.SUMMARIES_DIGEST, newWriter().writeFixedLong(state.digest()).toArray());
     }
   }
@@ -95,9 +95,9 @@ public final class RecordSummaries {
   private boolean mayHaveSummaries(int slot) {
     if (generation != 0 && !searchedSlots.get(slot)) {
       searchedSlots.set(slot);
-      state.scanArea(
-          KeyCodec.summary(KeyCodec.slot(slot)),
-          KeyCodec.summary(KeyCodec.slot(slot + 1)),
+      state.scanWithinPrefix(
+          KeyCodec.summary(KeyCodec.slotRevisionKey(slot)),
+          KeyCodec.summary(KeyCodec.slotRevisionKey(slot + 1)),
           (_, _) -> {
             slotsWithSummaries.set(slot);
             return false;
@@ -112,9 +112,9 @@ public final class RecordSummaries {
    */
   void replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     if (isLarge(before)) {
-      state.staged().delete(KeyCodec.summary(key));
+      state.stagedWrites().delete(KeyCodec.summary(key));
     }
-    add(key, after, state.staged()::put);
+    add(key, after, state.stagedWrites()::put);
   }
 
   /**
@@ -149,9 +149,9 @@ public final class RecordSummaries {
   /** Returns the number of summaries that differ from their records. Slow. */
   public long countMismatches() {
     List<byte[]> keys = new ArrayList<>();
-    state.scanArea(
-        KeyCodec.summary(KeyCodec.slot(0)),
-        KeyCodec.summary(KeyCodec.slot(Slots.COUNT)),
+    state.scanWithinPrefix(
+        KeyCodec.summary(KeyCodec.slotRevisionKey(0)),
+        KeyCodec.summary(KeyCodec.slotRevisionKey(Slots.COUNT)),
         (key, _) -> keys.add(KeyCodec.recordOfSummary(key)));
     return keys.stream().filter(this::isMismatch).count();
   }

@@ -29,7 +29,7 @@ public record SlotRecord(byte[] key, byte @Nullable [] value) {
   }
 
   /** Returns the time of the record's entry in the expiry index, or 0 if it has none. */
-  public long indexedAtMillis() {
+  public long expiryIndexMillis() {
     return value == null ? 0 : RecordKind.of(key).parse(value).expiresAtMillis();
   }
 

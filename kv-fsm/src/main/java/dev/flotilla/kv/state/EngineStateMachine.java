@@ -59,7 +59,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     this.engine = engine;
     try {
       state = load.apply(engine);
-      expiry = new ExpiryIndex(state.staged());
+      expiry = new ExpiryIndex(state.stagedWrites());
     } catch (RuntimeException e) {
       // No other object closes the engine, and its directory must be unlocked for the next attempt.
       engine.close();

@@ -18,7 +18,7 @@ public final class RecordKeys {
   public static final int EXPIRY = 0xFFFE;
 
   /** Area of records that describe the whole group. */
-  public static final int GROUP = 0xFFFF;
+  public static final int GROUP_METADATA = 0xFFFF;
 
   /**
    * The key of the header: the applied log position, the replicated clock, the sum of all records'
@@ -33,14 +33,14 @@ public final class RecordKeys {
 
   /** Returns the key of a record that describes the whole group. Type 0 is the header. */
   public static byte[] group(int type) {
-    byte[] key = allocate(GROUP, 1);
+    byte[] key = allocateWithPrefix(GROUP_METADATA, 1);
     key[2] = (byte) type;
     return key;
   }
 
   /** Returns the key of an entry in the expiry index. */
   public static byte[] expiry(long atMillis, byte[] recordKey) {
-    byte[] key = allocate(EXPIRY, Long.BYTES + recordKey.length);
+    byte[] key = allocateWithPrefix(EXPIRY, Long.BYTES + recordKey.length);
     putLong(key, 2, atMillis);
     System.arraycopy(recordKey, 0, key, EXPIRY_PREFIX_BYTES, recordKey.length);
     return key;
@@ -59,12 +59,12 @@ public final class RecordKeys {
   }
 
   /** Returns the exclusive upper bound of an area's keys, or null for the last area. */
-  public static byte @Nullable [] afterArea(int area) {
-    return area == GROUP ? null : allocate(area + 1, 0);
+  public static byte @Nullable [] endOfPrefix(int area) {
+    return area == GROUP_METADATA ? null : allocateWithPrefix(area + 1, 0);
   }
 
   /** Allocates a key that begins with the area, followed by {@code suffixBytes} zero bytes. */
-  public static byte[] allocate(int area, int suffixBytes) {
+  public static byte[] allocateWithPrefix(int area, int suffixBytes) {
     byte[] key = new byte[2 + suffixBytes];
     key[0] = (byte) (area >>> 8);
     key[1] = (byte) area;

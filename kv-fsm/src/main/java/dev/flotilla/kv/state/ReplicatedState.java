@@ -24,10 +24,10 @@ public abstract class ReplicatedState {
   private long clockMillis;
   private long digest;
   private long keys;
-  private long keyBytes;
+  private long keyAndValueBytes;
   private long savedDigest;
   private long savedKeys;
-  private long savedKeyBytes;
+  private long savedKeyAndValueBytes;
 
   protected ReplicatedState(KvEngine engine) {
     staged = new WriteBatch(engine);
@@ -38,7 +38,7 @@ public abstract class ReplicatedState {
     byte[] header = staged.get(RecordKeys.HEADER);
     if (header == null) {
       applied = AppliedPosition.NONE;
-      clockMillis = digest = keys = keyBytes = 0;
+      clockMillis = digest = keys = keyAndValueBytes = 0;
       loadHeaderExtension(new RecordReader(new byte[0]));
       return;
     }
@@ -47,7 +47,7 @@ public abstract class ReplicatedState {
     clockMillis = reader.readNumber();
     digest = reader.readFixedLong();
     keys = reader.readNumber();
-    keyBytes = reader.readNumber();
+    keyAndValueBytes = reader.readNumber();
     loadHeaderExtension(reader);
   }
 
@@ -71,7 +71,7 @@ public abstract class ReplicatedState {
     staged.setSavepoint();
     savedDigest = digest;
     savedKeys = keys;
-    savedKeyBytes = keyBytes;
+    savedKeyAndValueBytes = keyAndValueBytes;
   }
 
   /** Undoes all changes since the savepoint. */
@@ -79,10 +79,10 @@ public abstract class ReplicatedState {
     staged.rollback();
     digest = savedDigest;
     keys = savedKeys;
-    keyBytes = savedKeyBytes;
+    keyAndValueBytes = savedKeyAndValueBytes;
   }
 
-  public final WriteBatch staged() {
+  public final WriteBatch stagedWrites() {
     return staged;
   }
 
@@ -102,7 +102,7 @@ public abstract class ReplicatedState {
    * Visits the records from a key (inclusive) to the end of its area, which comprises all keys with
    * the same first two bytes.
    */
-  public final void scanArea(byte[] from, KvEngine.Visitor visitor) {
+  public final void scanWithinPrefix(byte[] from, KvEngine.Visitor visitor) {
     staged.scanArea(from, null, visitor);
   }
 
@@ -111,7 +111,7 @@ public abstract class ReplicatedState {
    *
    * @param to the exclusive upper bound, or null for the end of the area
    */
-  public final void scanArea(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
+  public final void scanWithinPrefix(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
     staged.scanArea(from, to, visitor);
   }
 
@@ -183,15 +183,15 @@ public abstract class ReplicatedState {
   /** Adds to the number of keys and to the size of keys and values. */
   public final void adjustCounts(int keysDelta, long bytesDelta) {
     keys += keysDelta;
-    keyBytes += bytesDelta;
+    keyAndValueBytes += bytesDelta;
   }
 
   public final long keys() {
     return keys;
   }
 
-  public final long keyBytes() {
-    return keyBytes;
+  public final long keyAndValueBytes() {
+    return keyAndValueBytes;
   }
 
   /** Advances the replicated clock to the leader's timestamp. The clock never moves backwards. */
@@ -223,7 +223,7 @@ public abstract class ReplicatedState {
             .writeNumber(clockMillis)
             .writeFixedLong(digest)
             .writeNumber(keys)
-            .writeNumber(keyBytes);
+            .writeNumber(keyAndValueBytes);
     writeHeaderExtension(header);
     staged.put(RecordKeys.HEADER, header.toArray());
     staged.commit();
@@ -238,16 +238,16 @@ public abstract class ReplicatedState {
     beforeCommit.add(action);
   }
 
-  /** Returns the hash of all replicated records, the clock and the {@link #groupRecord}. */
+  /** Returns the hash of all replicated records, the clock and the {@link #groupMetadataRecord}. */
   public final long stateHash() {
     return stateHash(digest);
   }
 
   /** Returns the state hash for a recomputed digest. */
   public final long stateHash(long recomputedDigest) {
-    return StateDigest.ofState(recomputedDigest, clockMillis, groupRecord());
+    return StateDigest.ofState(recomputedDigest, clockMillis, groupMetadataRecord());
   }
 
   /** Returns the encoded group-wide settings and counters, which belong to no key. */
-  protected abstract byte[] groupRecord();
+  protected abstract byte[] groupMetadataRecord();
 }

@@ -120,7 +120,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
    * @param to the exclusive upper bound, or null for the end of the area of {@code from}
    */
   void scanArea(byte[] from, byte @Nullable [] to, KvEngine.Visitor visitor) {
-    byte[] end = to != null ? to : RecordKeys.afterArea(RecordKeys.area(from));
+    byte[] end = to != null ? to : RecordKeys.endOfPrefix(RecordKeys.area(from));
     MergingIterator.scan(
         MergingIterator.range(areaOf(from), from, end).entrySet().iterator(),
         lower -> engine.scan(from, end, lower),

@@ -51,7 +51,7 @@ public final class ParticipantSteps {
     // Intents, the locks of transactions that span several log entries, do not count against the
     // key limit.
     LockTable table = records.locks();
-    if (table.ordinaryLocks() + subTxn.keyCount() > TxnLimits.MAX_LOCKED_KEYS
+    if (table.lockedKeysExcludingIntents() + subTxn.keyCount() > TxnLimits.MAX_LOCKED_KEYS
         || table.lockedKeyBytes() + subTxn.keyBytes() > MAX_LOCKED_KEY_BYTES) {
       return CommandResult.newBuilder().setStatus(Status.STATUS_TOO_MANY_LOCKS).build();
     }
@@ -112,7 +112,7 @@ public final class ParticipantSteps {
   public void resolveLocks(byte[] key, LockRecord locks, boolean commits) {
     records.replace(key, locks, null);
     for (LockRecord.Entry entry : locks.entries()) {
-      resolveKey(KeyCodec.data(KeyCodec.slotOf(key), entry.key()), locks, entry, commits);
+      resolveKey(KeyCodec.dataKey(KeyCodec.slotOf(key), entry.key()), locks, entry, commits);
     }
   }
 

@@ -198,7 +198,7 @@ public final class PrimarySteps {
       CommandResult result =
           isLocal ? localResults.get(localIndex++) : commit.getPrepared(position - localIndex);
       valueBytes += result.getValue().size();
-      if (valueBytes > TxnLimits.MAX_KEPT_VALUE_BYTES) {
+      if (valueBytes > TxnLimits.MAX_STORED_RESULT_BYTES) {
         return SubTransaction.tooLarge(position, valueBytes);
       }
       all.addResults(result);
@@ -232,8 +232,9 @@ public final class PrimarySteps {
   }
 
   public CommandResult forget(Forget forget) {
-    if (forget.getAttemptsCount() > TxnLimits.MAX_ATTEMPTS) {
-      return StepChecks.invalid("up to " + TxnLimits.MAX_ATTEMPTS + " attempts fit one command");
+    if (forget.getAttemptsCount() > TxnLimits.MAX_CLEANUP_BATCH_SIZE) {
+      return StepChecks.invalid(
+          "up to " + TxnLimits.MAX_CLEANUP_BATCH_SIZE + " attempts fit one command");
     }
     for (Attempt attempt : forget.getAttemptsList()) {
       CommandResult refusal = checkAttempt(attempt);

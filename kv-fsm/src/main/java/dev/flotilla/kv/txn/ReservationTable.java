@@ -93,13 +93,13 @@ public final class ReservationTable {
    * @return whether the batch has priority on all the keys. If not, another batch will probably
    *     change what it reads
    */
-  synchronized boolean reserve(Claim batch, Part part, long nowMillis) {
+  synchronized boolean reserve(Claim batch, Part subTxn, long nowMillis) {
     expire(nowMillis);
     Holder holder = Objects.requireNonNullElseGet(holders.remove(batch), () -> new Holder(batch));
     holder.expiresAtMillis = nowMillis + lifetimeMillis(batch, nowMillis);
     holder.isCommitting = false;
     boolean isOldest = true;
-    for (Command op : part.getOpsList()) {
+    for (Command op : subTxn.getOpsList()) {
       ByteString key = CommandOperation.of(op).key(op);
       Holder last = byKey.get(key);
       Holder other = last == null || last.expiresAtMillis <= nowMillis ? null : last;

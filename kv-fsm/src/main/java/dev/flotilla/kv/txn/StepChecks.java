@@ -118,8 +118,8 @@ public final class StepChecks {
     }
     Part part = commit.getPart();
     int totalOps = part.getOpsCount() + commit.getPreparedCount();
-    if (totalOps > TxnLimits.MAX_KEPT_RESULTS) {
-      return tooMany(TxnLimits.MAX_KEPT_RESULTS);
+    if (totalOps > TxnLimits.MAX_STORED_RESULTS) {
+      return tooMany(TxnLimits.MAX_STORED_RESULTS);
     }
     for (CommandResult result : commit.getPreparedList()) {
       if (!TxnAnswer.isStorable(result) || !result.getMessage().isEmpty()) {
@@ -167,7 +167,7 @@ public final class StepChecks {
     if (keep == Keep.UNRECOGNIZED) {
       return "this version does not know what the session is to keep";
     }
-    int maxOps = keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_KEPT_RESULTS : TxnLimits.MAX_OPS;
+    int maxOps = keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_STORED_RESULTS : TxnLimits.MAX_OPS;
     if (part.getOpsCount() == 0 || part.getOpsCount() > maxOps) {
       return tooMany(maxOps);
     }

@@ -88,7 +88,7 @@ public final class SubTransaction {
     Key(ByteString name) {
       this.name = name;
       slot = Slots.of(name);
-      recordKey = KeyCodec.data(slot, name);
+      recordKey = KeyCodec.dataKey(slot, name);
     }
 
     @Nullable DataRecord stored() {
@@ -258,7 +258,7 @@ public final class SubTransaction {
    */
   CommandResult evaluate(boolean allowsPartial) {
     CommandResult.Builder all = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
-    int maxValueBytes = keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_KEPT_VALUE_BYTES : maxBytes;
+    int maxValueBytes = keep == Keep.KEEP_RESULTS ? TxnLimits.MAX_STORED_RESULT_BYTES : maxBytes;
     if (part.getMaxValueBytes() > 0) {
       maxValueBytes = Math.min(maxValueBytes, part.getMaxValueBytes());
     }

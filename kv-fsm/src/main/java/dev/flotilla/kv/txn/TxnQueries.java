@@ -105,7 +105,7 @@ public final class TxnQueries {
     if (records.intents().get(slot, owner, scan.getKey()) == null) {
       return result.setStatus(Status.STATUS_FENCED).build();
     }
-    DataRecord record = records.data(KeyCodec.data(slot, scan.getKey()));
+    DataRecord record = records.data(KeyCodec.dataKey(slot, scan.getKey()));
     CommandResult.Builder page = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
     if (record != null && record.parts() != null) {
       int limit = Math.clamp(scan.getLimit(), 1, TxnLimits.MAX_LARGE_STEP_RECORDS);
@@ -120,8 +120,8 @@ public final class TxnQueries {
    */
   public QueryResult listUnfinished(
       ListUnfinished list, long nowMillis, QueryResult.Builder result) {
-    if (list.getLimit() < 1 || list.getLimit() > TxnLimits.MAX_ATTEMPTS) {
-      return invalid("the limit must be 1 to " + TxnLimits.MAX_ATTEMPTS, result);
+    if (list.getLimit() < 1 || list.getLimit() > TxnLimits.MAX_CLEANUP_BATCH_SIZE) {
+      return invalid("the limit must be 1 to " + TxnLimits.MAX_CLEANUP_BATCH_SIZE, result);
     }
     LockTable table = records.locks();
     UnfinishedPage.Builder page = UnfinishedPage.newBuilder();

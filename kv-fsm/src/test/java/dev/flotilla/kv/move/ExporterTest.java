@@ -17,7 +17,7 @@ final class ExporterTest {
     ReplicatedState empty =
         new ReplicatedState(new InMemoryEngine(new SimulatedDisk(), "state")) {
           @Override
-          protected byte[] groupRecord() {
+          protected byte[] groupMetadataRecord() {
             return new byte[0];
           }
         };
@@ -25,7 +25,7 @@ final class ExporterTest {
     exporter.advance(empty, 1_024);
     for (int i = 0; i <= Exporter.MAX_TRACKED_BYTES / 4_096; i++) {
       exporter.onReplaced(
-          new SlotRecord(KeyCodec.data(0, ByteString.copyFromUtf8(i + "k".repeat(4_096))), null),
+          new SlotRecord(KeyCodec.dataKey(0, ByteString.copyFromUtf8(i + "k".repeat(4_096))), null),
           0);
     }
     assertThat(exporter.isOverrun()).isTrue();

@@ -85,7 +85,7 @@ public interface ClusterCommands {
         ClusterViewFetcher views = new ClusterViewFetcher(cluster, Duration.ofSeconds(3))) {
       ClusterTable table = new ClusterTable(cluster.config(), views.fetch(), hash);
       options.print(
-          terminal(), table.document(), table.text(terminal(), options.cluster().argument()));
+          terminal(), table.document(), table.text(terminal(), options.cluster().commandSuffix()));
       if (cluster.config().isInsecure()) {
         terminal()
             .printErr(
@@ -325,7 +325,7 @@ public interface ClusterCommands {
           document.put("changes", events.stream().map(ClusterEvent::text).toList());
           terminal().line(Json.text(document));
         } else {
-          show(table.text(terminal(), options.cluster().argument()), events, recentEvents);
+          show(table.text(terminal(), options.cluster().commandSuffix()), events, recentEvents);
         }
         if (count == 0 || polls < count) {
           Thread.sleep(every);

@@ -91,12 +91,13 @@ final class ClusterViewFetcher implements AutoCloseable {
 
   private ClusterView withMetadata(ClusterView view) {
     MetaConnection meta = connectToMeta();
-    QuotaUsageCollector survey =
+    QuotaUsageCollector quotaCollector =
         new QuotaUsageCollector(new RouterGroupCalls(meta.router()), System::nanoTime);
     return StateStore.backedBy(meta.store())
         .read()
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-        .thenCompose(state -> survey.fetch(state).thenApply(view.withState(state)::withQuotas))
+        .thenCompose(
+            state -> quotaCollector.fetch(state).thenApply(view.withState(state)::withQuotas))
         .exceptionally(_ -> view)
         .join();
   }

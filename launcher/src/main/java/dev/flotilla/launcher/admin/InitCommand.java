@@ -72,7 +72,8 @@ public final class InitCommand implements Callable<Integer> {
     SettingWarnings.ofFile(config).forEach(terminal::printErr);
     try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
       BootstrapChecks nodes =
-          new BootstrapChecks(config, cluster, terminal, timeout, options.cluster().argument());
+          new BootstrapChecks(
+              config, cluster, terminal, timeout, options.cluster().commandSuffix());
       // Do not wait for all nodes if the cluster is already initialised, because some may be down.
       boolean isNew =
           !BootstrapChecks.isInitialised(
@@ -96,7 +97,7 @@ public final class InitCommand implements Callable<Integer> {
         // metadata group.
         nodes.awaitLayout(
             new UpgradeReport(cluster.fetchView()).commonLevel(),
-            "See: flotilla status" + options.cluster().argument());
+            "See: flotilla status" + options.cluster().commandSuffix());
       }
       String message =
           isNew
@@ -200,7 +201,7 @@ public final class InitCommand implements Callable<Integer> {
                   : "The cluster is already initialised; nothing was changed. But there is no leader of ")
               + String.join(", ", leaderless)
               + ".",
-          "See: flotilla status" + options.cluster().argument());
+          "See: flotilla status" + options.cluster().commandSuffix());
     }
   }
 }

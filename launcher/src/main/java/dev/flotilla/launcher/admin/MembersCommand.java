@@ -102,7 +102,8 @@ public final class MembersCommand implements Callable<Integer> {
       options.print(terminal, document, table(config, view.groups()).text(terminal));
       if (!options.json() && !diagnosis.findings().isEmpty()) {
         terminal.line();
-        terminal.line(ClusterTable.advice(terminal, diagnosis, options.cluster().argument()));
+        terminal.line(
+            ClusterTable.formatFindings(terminal, diagnosis, options.cluster().commandSuffix()));
       }
       return diagnosis.isServing() ? ExitCode.DONE : ExitCode.NO_QUORUM;
     }

@@ -89,7 +89,7 @@ final class Reconfiguration implements AutoCloseable {
   Reconfiguration add(String name, @Nullable String explicitAddress) {
     nodeToAdd = resolveNodeId(name);
     String startCommand =
-        "flotilla node " + name + " --join " + group.name() + options.cluster().argument();
+        "flotilla node " + name + " --join " + group.name() + options.cluster().commandSuffix();
     if (explicitAddress == null) {
       ClusterConfig.Node known = config.node(name).orElse(null);
       if (known == null) {
@@ -208,7 +208,7 @@ final class Reconfiguration implements AutoCloseable {
     terminal.setInterruptNotice(
         "The change may go on. Repeat the command to follow it. See also: flotilla members "
             + group.name()
-            + options.cluster().argument());
+            + options.cluster().commandSuffix());
     warnAboutSitePlacement();
     while (true) {
       Group current = fetchGroup();
@@ -232,7 +232,7 @@ final class Reconfiguration implements AutoCloseable {
                     ? ": leadership was lost, and the outcome is unknown."
                     : ": the group has no leader."),
             "See flotilla members %s%s; repeat the command to continue."
-                .formatted(group.name(), options.cluster().argument()));
+                .formatted(group.name(), options.cluster().commandSuffix()));
       }
       Thread.sleep(RETRY_DELAY_MILLIS);
     }
@@ -290,7 +290,7 @@ final class Reconfiguration implements AutoCloseable {
       throw CommandFailure.failed(
           "%s: %s%s Its members are unchanged."
               .formatted(group.name(), reason, reason.endsWith(".") ? "" : "."),
-          "See: flotilla members " + group.name() + options.cluster().argument());
+          "See: flotilla members " + group.name() + options.cluster().commandSuffix());
     }
     return last.getStage() == ChangeStage.CHANGE_STAGE_DONE;
   }

@@ -92,7 +92,7 @@ public final class UpgradeCommand implements Callable<Integer> {
     terminal.setInterruptNotice("The upgrade may be finalized. Repeat the command to make sure.");
     boolean changed = ClusterUpgrade.finalizeUpgrade(cluster, force, terminal::progress);
     if (options.cluster().file().isEmpty()) {
-      new DataDirectory(options.cluster().directory()).recordFormat();
+      new DataDirectory(options.cluster().directory()).updateFormatVersion();
     }
     List<QuotaStatus> quotas = fetchQuotas(cluster, TIMEOUT);
     List<String> lines = new ArrayList<>();
@@ -154,7 +154,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       lines.addAll(recountLines(quotas));
     } else if (obstacles.isEmpty()) {
       lines.add(level + ". To end the upgrade, with no way back:");
-      lines.add(terminal.bold("  flotilla upgrade finalize" + options.cluster().argument()));
+      lines.add(terminal.bold("  flotilla upgrade finalize" + options.cluster().commandSuffix()));
     } else {
       lines.add(level + ". It cannot be finalized yet: " + String.join("; ", obstacles) + ".");
       if (!report.oldBalancers().isEmpty()) {

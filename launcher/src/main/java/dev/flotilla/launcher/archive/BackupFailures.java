@@ -30,7 +30,7 @@ public final class BackupFailures {
       case ArchiveException archiveFailure
           when archiveFailure.reason() == ArchiveException.Reason.ARCHIVED ->
           CommandFailure.failed(text, "flotilla backup verify names all such objects.", failure);
-      case ArchiveException archiveFailure when archiveFailure.concernsOneObject() ->
+      case ArchiveException archiveFailure when archiveFailure.isUnreadableObject() ->
           CommandFailure.failed(text, "flotilla backup verify names all damage.", failure);
       case AccessDeniedException denied ->
           CommandFailure.failed(

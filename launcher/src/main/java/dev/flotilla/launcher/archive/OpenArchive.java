@@ -2,7 +2,7 @@ package dev.flotilla.launcher.archive;
 
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.backup.format.Encryption;
 import dev.flotilla.backup.format.ObjectStore;
@@ -44,7 +44,7 @@ public final class OpenArchive implements AutoCloseable {
     archive =
         new Archive(
             new ObjectStore(new WatchedTarget(target), encryption, retries),
-            new ParallelWork(executor, THREADS));
+            new OrderedExecutor(executor, THREADS));
   }
 
   public Archive archive() {

@@ -56,7 +56,7 @@ public final class RestoreOptions {
       paramLabel = "NUMBER",
       description =
           "The minimum for new revisions. Needed only if lost writes had revisions above the Unix time in microseconds.")
-  private long floor;
+  private long minRevision;
 
   @Option(
       names = "--partial",
@@ -73,8 +73,8 @@ public final class RestoreOptions {
   }
 
   /** Returns the lower bound for new revisions in the restored cluster. */
-  public long floor() {
-    return floor;
+  public long minRevision() {
+    return minRevision;
   }
 
   /**
@@ -130,7 +130,7 @@ public final class RestoreOptions {
   }
 
   private RestoreGoal goal() {
-    if (floor < 0 || floor >= CounterFloor.LIMIT) {
+    if (minRevision < 0 || minRevision >= CounterFloor.LIMIT) {
       throw CommandFailure.usage("--floor must be from 0 to " + (CounterFloor.LIMIT - 1) + ".", "");
     }
     return goal(to, now);
@@ -167,8 +167,8 @@ public final class RestoreOptions {
     if (partial) {
       arguments.add("--partial");
     }
-    if (floor != 0) {
-      arguments.add("--floor=" + floor);
+    if (minRevision != 0) {
+      arguments.add("--floor=" + minRevision);
     }
     return arguments;
   }

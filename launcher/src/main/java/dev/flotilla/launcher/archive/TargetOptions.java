@@ -261,7 +261,7 @@ public final class TargetOptions {
         server.orElse(null),
         server.isPresent() && !virtualHost,
         login(server),
-        new S3Settings.Route(
+        new S3Settings.NetworkSettings(
             env("AWS_CA_BUNDLE").orElse(""),
             envInEitherCase("http_proxy"),
             envInEitherCase("https_proxy"),
@@ -327,7 +327,7 @@ public final class TargetOptions {
     }
   }
 
-  private S3Settings.Login login(Optional<URI> server) {
+  private S3Settings.Credentials login(Optional<URI> server) {
     return switch (credentials) {
       case instance -> S3Settings.Role.INSTANCE;
       case container -> S3Settings.Role.CONTAINER;
@@ -345,7 +345,7 @@ public final class TargetOptions {
    * Returns web identity credentials. The STS endpoint defaults to the S3 endpoint if that is not
    * Amazon's, so that a token meant for another server is never sent to Amazon.
    */
-  private S3Settings.Login webIdentity(Optional<URI> server) {
+  private S3Settings.Credentials webIdentity(Optional<URI> server) {
     return new S3Settings.WebIdentity(
         requireEnv("AWS_ROLE_ARN"),
         env("AWS_ROLE_SESSION_NAME").orElse("flotilla-backup"),

@@ -66,7 +66,7 @@ public final class WorkDirectory implements AutoCloseable {
       resources = new RocksDbResources(memory);
       workspace = Workspace.onRocksDb(disk, resources);
     } catch (IOException | RuntimeException e) {
-      DiskFiles.closeAfter(e, this::delete);
+      DiskFiles.cleanUpAfterFailure(e, this::delete);
       throw e;
     }
   }

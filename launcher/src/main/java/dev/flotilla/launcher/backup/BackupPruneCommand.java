@@ -157,7 +157,7 @@ final class BackupPruneCommand implements Callable<Integer> {
       return "Put it back, or give that backup up with --drop " + result.unreadable().getFirst();
     }
     if (result.keptAsFallback().isEmpty()
-        && result.failures().stream().noneMatch(ArchiveException::concernsOneObject)) {
+        && result.failures().stream().noneMatch(ArchiveException::isUnreadableObject)) {
       return "Nothing is lost. Prune again when the target allows it.";
     }
     return "Take a new backup. flotilla backup verify names all damage.";

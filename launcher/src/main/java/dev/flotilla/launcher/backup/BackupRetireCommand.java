@@ -50,7 +50,8 @@ final class BackupRetireCommand implements Callable<Integer> {
     try (AgentConnection connection = new AgentConnection(cluster)) {
       name =
           resolveTargetName(
-              new TreeSet<>(connection.source().record().getRecord().getTargetsMap().keySet()));
+              new TreeSet<>(
+                  connection.source().readBackupRecord().getRecord().getTargetsMap().keySet()));
       connection.source().retire(name);
     } catch (SourceException e) {
       if (e.reason() == SourceException.Reason.REFUSED) {

@@ -2,7 +2,7 @@ package dev.flotilla.launcher.backup;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.service.ArchiveService;
 import dev.flotilla.backup.service.ServiceSettings;
 import dev.flotilla.backup.service.ServiceTask;
@@ -133,7 +133,7 @@ final class BackupRunCommand implements Callable<Integer> {
         ArchiveService service =
             new ArchiveService(
                 session,
-                new ParallelWork(Thread::startVirtualThread, MAX_CONCURRENT_LOG_READS),
+                new OrderedExecutor(Thread::startVirtualThread, MAX_CONCURRENT_LOG_READS),
                 openSegmentDirectory(directory, location),
                 settings,
                 new SystemClock(),
@@ -171,7 +171,7 @@ final class BackupRunCommand implements Callable<Integer> {
   private static DirectoryLock lock(Path directory) {
     try {
       PrivateFiles.createDirectories(directory);
-      PrivateFiles.restrict(directory);
+      PrivateFiles.restrictToOwner(directory);
       DirectoryLock lock = DirectoryLock.acquire(directory);
       var _ = PrivateFiles.inheritOwner(directory.resolve("LOCK"));
       return lock;
@@ -224,7 +224,7 @@ final class BackupRunCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Duration pause = Duration.ZERO;
     while (!stop.await(pause.toNanos(), TimeUnit.NANOSECONDS)) {
-      pause = task.stepCatchingUnchecked();
+      pause = task.runOnceCatchingUnchecked();
     }
   }
 

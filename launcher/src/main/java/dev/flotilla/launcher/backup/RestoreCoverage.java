@@ -29,7 +29,7 @@ record RestoreCoverage(Generation generation, List<RestorableRange> ranges, List
       lost.addAll(times.ranges());
     }
     for (BackupManifest backup : generation.backups()) {
-      if (generation.missingAfter(backup).isPresent()) {
+      if (generation.missingLogSegmentAfter(backup).isPresent()) {
         long end = times.timeOf(generation.ranges(backup).getLast().toMillis());
         lost.add(new RestorableRange(end, end + 1));
       }

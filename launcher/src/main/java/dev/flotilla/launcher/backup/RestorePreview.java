@@ -49,7 +49,7 @@ record RestorePreview(String text, Map<String, @Nullable Object> document, boole
       return new RestorePreview(
           "A restore without --to is refused. " + refusal,
           Json.object("refusal", refusal),
-          e.concernsOneObject());
+          e.isUnreadableObject());
     }
   }
 }

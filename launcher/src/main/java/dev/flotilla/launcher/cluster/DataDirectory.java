@@ -255,7 +255,7 @@ public final class DataDirectory {
    * Updates the cluster file's {@code format} field to match the nodes' directories after an
    * upgrade.
    */
-  public void recordFormat() throws IOException, InterruptedException {
+  public void updateFormatVersion() throws IOException, InterruptedException {
     update(Overrides.none(), Optional::orElseThrow);
   }
 

@@ -49,12 +49,12 @@ public final class JvmCluster {
    * Starts the nodes and the balancer in parallel. If any of them fails to start, stops the others.
    *
    * @param chaos whether network partitions can be injected between the nodes
-   * @param operator the optional operator features of the balancer's dashboard
+   * @param dashboardOptions the optional operator features of the balancer's dashboard
    */
   public static JvmCluster start(
       ClusterConfig config,
       boolean chaos,
-      BalancerInstance.DashboardOptions operator,
+      BalancerInstance.DashboardOptions dashboardOptions,
       FatalHandler fatalHandler)
       throws IOException {
     // Skip the nodes that have been removed, according to the cluster topology cached in the data
@@ -72,7 +72,7 @@ public final class JvmCluster {
       balancer =
           starters.submit(() ->
               BalancerInstance.start(
-                  ConfiguredBalancers.withDefaultName(config), operator, shared.network()));
+                  ConfiguredBalancers.withDefaultName(config), dashboardOptions, shared.network()));
       for (ClusterConfig.Node node : activeNodes) {
         starts.add(
             starters.submit(() ->

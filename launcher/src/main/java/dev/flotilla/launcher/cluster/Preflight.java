@@ -59,8 +59,8 @@ public final class Preflight {
    * Requires TLS or {@code --insecure} if any process of the cluster listens on a non-loopback
    * address.
    */
-  public static void requireProtected(ClusterConfig config) {
-    requireProtected(config, allAddresses(config));
+  public static void requireTlsIfExposed(ClusterConfig config) {
+    requireTlsIfExposed(config, allAddresses(config));
   }
 
   /**
@@ -69,7 +69,8 @@ public final class Preflight {
    * @param listenAddresses the listen addresses, keyed by purpose
    * @throws CommandFailure if an address is unprotected; the message names the first such address
    */
-  public static void requireProtected(ClusterConfig config, Map<String, HostPort> listenAddresses) {
+  public static void requireTlsIfExposed(
+      ClusterConfig config, Map<String, HostPort> listenAddresses) {
     if (config.security().tls() != null || config.security().insecure()) {
       return;
     }

@@ -57,7 +57,7 @@ public final class SentinelWarnings {
   public static List<String> ofRunning(List<BalancerSummary> balancers) {
     List<AdvertisedAddress> advertised =
         balancers.stream()
-            .filter(each -> each.runs() && !KUBERNETES_SERVICE.matcher(each.http()).matches())
+            .filter(each -> each.running() && !KUBERNETES_SERVICE.matcher(each.http()).matches())
             .flatMap(each ->
                 advertisedAddresses(each.name(), each.redis(), each.redisSentinel()).stream())
             .toList();

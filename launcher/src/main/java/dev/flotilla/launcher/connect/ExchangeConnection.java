@@ -74,7 +74,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
         connectFailure != null
             ? connectFailure
             : service
-                .position(
+                .currentWatchPosition(
                     keys,
                     options,
                     current -> {
@@ -108,7 +108,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
   }
 
   @Override
-  public boolean combinesWrites() {
+  public boolean batchesWrites() {
     return false;
   }
 
@@ -123,7 +123,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
       resources = connect();
       // The first request fetches the layout: the cluster's groups, slot assignment and feature
       // level.
-      connectFailure = resources.service.describe(options).join().orElse(null);
+      connectFailure = resources.service.fetchLayout(options).join().orElse(null);
     }
     return resources.service;
   }

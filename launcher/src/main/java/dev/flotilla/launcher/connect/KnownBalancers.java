@@ -70,7 +70,7 @@ public final class KnownBalancers {
         CompletableFuture<BalancerSummary> probed = probe(expected);
         // A cluster file implies a balancer at the default address, but a cluster may run without
         // one. List that implicit balancer only if it is running.
-        if (!isUnnamed || ConfiguredBalancers.setsHttp(fileConfig) || probed.join().runs()) {
+        if (!isUnnamed || ConfiguredBalancers.setsHttp(fileConfig) || probed.join().running()) {
           all.put(expected.name(), probed);
         }
       }
@@ -82,7 +82,7 @@ public final class KnownBalancers {
     return CompletableFuture.supplyAsync(
         () -> {
           boolean isLive = HttpProbe.isLiveBalancer(known.http());
-          return isLive == known.runs()
+          return isLive == known.running()
               ? known
               : known.withState(isLive ? BalancerSummary.UP : BalancerSummary.DOWN);
         },
@@ -114,7 +114,7 @@ public final class KnownBalancers {
   static List<BalancerSummary> reachableFrom(String machine, BalancerRoster roster) {
     return roster.statuses().stream()
         .filter(each ->
-            each.runs()
+            each.running()
                 && (roster.find(each.name()).orElseThrow().getMachine().equals(machine)
                     || HostPort.parse(each.http()).filter(HostPort::isLoopback).isEmpty()))
         .toList();

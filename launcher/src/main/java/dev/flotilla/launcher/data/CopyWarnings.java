@@ -151,14 +151,14 @@ final class CopyWarnings {
         JsonNode current = quotasAfter.getOrDefault(prefix, old);
         String quota = "the quota of " + OneLine.ofBytes(prefix.toByteArray());
         if (current.path("evictedKeys").asLong(0) > old.path("evictedKeys").asLong(0)
-            || Math.max(report.kept() == 0 ? bytes : 0, current.path("usedBytes").asLong(0))
+            || Math.max(report.keptExisting() == 0 ? bytes : 0, current.path("usedBytes").asLong(0))
                 > current.path("limitBytes").asLong(0)) {
           report.fail(
               "not all keys stay: "
                   + quota
                   + " is full, and evicts. Raise or remove it, and import again.");
         } else {
-          report.note(evictionWarning(prefix));
+          report.printNotice(evictionWarning(prefix));
         }
       });
     }

@@ -153,7 +153,12 @@ public final class ImportCommand implements Callable<Integer> {
           options.progress(terminal, "imported"));
       Map<String, @Nullable Object> counts =
           Json.object(
-              "written", report.written(), "kept", report.kept(), "expired", report.expired());
+              "written",
+              report.written(),
+              "kept",
+              report.keptExisting(),
+              "expired",
+              report.expired());
       if (isRdb || report.failed() > 0) {
         counts.putAll(Json.object("libraries", report.libraries(), "notImported", report.failed()));
       }

@@ -88,7 +88,7 @@ public final class BalancerCommand implements Callable<Integer> {
     ClusterConfig cluster = selection.config();
     SettingWarnings.ofBalancer(cluster).forEach(terminal::printErr);
     HostPort listen = cluster.balancer().listen();
-    Preflight.requireProtected(cluster, Map.of("balancer http", listen));
+    Preflight.requireTlsIfExposed(cluster, Map.of("balancer http", listen));
     Preflight.awaitAddresses(Map.of("balancer http", listen), Poller.SYSTEM, terminal::printErr);
     Preflight.requireFreePorts(
         Map.of("balancer http", listen),
@@ -96,7 +96,7 @@ public final class BalancerCommand implements Callable<Integer> {
     for (Map.Entry<String, ClusterConfig.Namespace> port : cluster.etcdPorts().entrySet()) {
       String key = port.getKey();
       Map<String, HostPort> address = Map.of(key, port.getValue().etcd().listen());
-      Preflight.requireProtected(cluster, address);
+      Preflight.requireTlsIfExposed(cluster, address);
       Preflight.awaitAddresses(address, Poller.SYSTEM, terminal::printErr);
       Preflight.requireFreePorts(
           address,
@@ -171,7 +171,8 @@ public final class BalancerCommand implements Callable<Integer> {
       case LocalRedisPort.SETTING -> "It serves Redis's clients on %s.".formatted(address);
       case "balancer.redis-sentinel" -> "It answers as a Redis Sentinel on %s.".formatted(address);
       default ->
-          "It serves Redis's clients on %s, where %s.".formatted(address, RedisOptions.STALE_READS);
+          "It serves Redis's clients on %s, where %s."
+              .formatted(address, RedisOptions.STALE_READS_NOTICE);
     };
   }
 
@@ -181,7 +182,7 @@ public final class BalancerCommand implements Callable<Integer> {
    */
   private ClusterConfig withRedis(ClusterConfig cluster, Overrides overrides)
       throws InterruptedException {
-    Preflight.requireProtected(cluster, LocalRedisPort.listenAddresses(cluster));
+    Preflight.requireTlsIfExposed(cluster, LocalRedisPort.listenAddresses(cluster));
     Preflight.awaitAddresses(
         LocalRedisPort.listenAddresses(cluster), Poller.SYSTEM, terminal::printErr);
     if (!DataDirectory.isManaged(clusterOption.configFile())) {

@@ -60,7 +60,7 @@ record LocalRedisPort(ClusterConfig config, @Nullable String problem) {
   }
 
   static void requireFree(ClusterConfig config) {
-    Preflight.requireProtected(config, listenAddresses(config));
+    Preflight.requireTlsIfExposed(config, listenAddresses(config));
     listenAddresses(config)
         .forEach((key, address) ->
             Preflight.requireFreePorts(

@@ -250,7 +250,7 @@ public final class NodeCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     Map<String, HostPort> addresses =
         Map.of("grpc", self.grpc().listen(), "http", self.http().listen());
-    Preflight.requireProtected(cluster, addresses);
+    Preflight.requireTlsIfExposed(cluster, addresses);
     Preflight.awaitAddresses(addresses, Poller.SYSTEM, terminal::printErr);
     Preflight.requireFreePorts(
         addresses,
@@ -299,11 +299,11 @@ public final class NodeCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
-  private int exitAfterRemoval(NodeStopReason dismissal) {
-    if (!dismissal.removed()) {
-      throw CommandFailure.badConfiguration(dismissal.message(), "");
+  private int exitAfterRemoval(NodeStopReason stopReason) {
+    if (!stopReason.removed()) {
+      throw CommandFailure.badConfiguration(stopReason.message(), "");
     }
-    terminal.line(dismissal.message() + " It has stopped.");
+    terminal.line(stopReason.message() + " It has stopped.");
     return ExitCode.DONE;
   }
 
@@ -320,7 +320,7 @@ public final class NodeCommand implements Callable<Integer> {
       terminal.line(
           "Is the whole cluster new? Then start its other nodes too, and run once:"
               + " flotilla init"
-              + clusterOption.argument());
+              + clusterOption.commandSuffix());
     }
   }
 
@@ -341,7 +341,7 @@ public final class NodeCommand implements Callable<Integer> {
       terminal.line(
           terminal.bold(
               "  flotilla members add %s %s%s"
-                  .formatted(group, self.name(), clusterOption.argument())));
+                  .formatted(group, self.name(), clusterOption.commandSuffix())));
     }
   }
 

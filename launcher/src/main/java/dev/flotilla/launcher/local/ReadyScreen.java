@@ -71,7 +71,8 @@ final class ReadyScreen {
     String stale = file.balancer().redisStale();
     if (stale != null) {
       terminal.line(
-          "Stale:     %s get greeting   (%s)".formatted(redisCli(stale), RedisOptions.STALE_READS));
+          "Stale:     %s get greeting   (%s)"
+              .formatted(redisCli(stale), RedisOptions.STALE_READS_NOTICE));
     }
   }
 

@@ -143,7 +143,7 @@ public final class StartCommand implements Callable<Integer> {
       screen.print(terminal, headline(running.isPresent(), millis), null);
       terminal.line("Next:");
       for (String next : List.of("status", "logs -f", "stop")) {
-        terminal.line("  flotilla " + next + clusterOption.argument());
+        terminal.line("  flotilla " + next + clusterOption.commandSuffix());
       }
     }
     return ExitCode.DONE;
@@ -166,7 +166,7 @@ public final class StartCommand implements Callable<Integer> {
     if (up.fresh) {
       throw CommandFailure.failed(
           "The cluster runs (pid " + launcher.pid() + "); its data cannot be deleted.",
-          "Stop it first: flotilla stop" + clusterOption.argument());
+          "Stop it first: flotilla stop" + clusterOption.commandSuffix());
     }
     Supplier<ProcessFile> currentFile =
         () -> ProcessFile.read(launcher.directory()).orElse(launcher.file());
@@ -184,7 +184,7 @@ public final class StartCommand implements Callable<Integer> {
 
   private CommandFailure notReady(ProcessFile file) {
     String prefix = "The cluster runs (pid " + file.launcherPid() + "), but ";
-    String cluster = clusterOption.argument();
+    String cluster = clusterOption.commandSuffix();
     if (!file.hasStarted()) {
       return CommandFailure.noQuorum(
           prefix + "it is still starting.", "See: flotilla logs -f" + cluster);
@@ -243,7 +243,7 @@ public final class StartCommand implements Callable<Integer> {
       throws IOException, InterruptedException {
     terminal.setInterruptNotice(
         "The cluster goes on starting. See: flotilla logs -f%1$s. To end it: flotilla stop%1$s"
-            .formatted(clusterOption.argument()));
+            .formatted(clusterOption.commandSuffix()));
     if (!output.json()) {
       terminal.line("Starting in the background, pid " + process.pid() + ". Output: " + log);
     }
@@ -272,7 +272,8 @@ public final class StartCommand implements Callable<Integer> {
     throw CommandFailure.noQuorum(
         "The cluster is not ready after %d s; process %d keeps trying."
             .formatted(timeout.toSeconds(), process.pid()),
-        "See: flotilla logs%1$s. To end it: flotilla stop%1$s".formatted(clusterOption.argument()));
+        "See: flotilla logs%1$s. To end it: flotilla stop%1$s"
+            .formatted(clusterOption.commandSuffix()));
   }
 
   /** Reads {@code cluster.json}, ignoring a stale file from an earlier run. */

@@ -94,7 +94,7 @@ public final class StopCommand implements Callable<Integer> {
           "Process " + pid + " has not ended after " + millis + " ms.",
           kill
               ? "It may hang in the kernel, on a disk that does not answer."
-              : "By force: flotilla stop --kill" + clusterOption.argument());
+              : "By force: flotilla stop --kill" + clusterOption.commandSuffix());
     }
     output.print(
         terminal,

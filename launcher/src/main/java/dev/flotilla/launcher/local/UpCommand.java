@@ -182,7 +182,7 @@ public final class UpCommand implements Callable<Integer> {
       ClusterConfig requested, @Nullable String etcdProblem) {
     ClusterConfig config =
         etcdProblem == null ? requested : requested.with(requested.balancer().withEtcd(null));
-    Preflight.requireProtected(config);
+    Preflight.requireTlsIfExposed(config);
     Preflight.requireFreePorts(config, "Stop that program, or choose another address with --set.");
     return config;
   }
@@ -394,7 +394,7 @@ public final class UpCommand implements Callable<Integer> {
           UPGRADE_TIMEOUT,
           100);
       ClusterUpgrade.finalizeUpgrade(cluster, true, terminal::progress);
-      directory.recordFormat();
+      directory.updateFormatVersion();
       // The readiness probe makes the balancer fetch the new feature level.
       String balancer = config.balancer().advertise().toString();
       Poller.SYSTEM.until(() -> HttpProbe.isReady(balancer), UPGRADE_TIMEOUT, 100);
@@ -403,7 +403,7 @@ public final class UpCommand implements Callable<Integer> {
           "warning: "
               + e.text()
               + " Later, run: flotilla upgrade finalize"
-              + clusterOption.argument());
+              + clusterOption.commandSuffix());
     }
   }
 

@@ -116,7 +116,7 @@ public final class RedisExport {
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
-    TerminalHost host = new TerminalHost(terminal, json, signals);
+    TerminalMigrationHost host = new TerminalMigrationHost(terminal, json, signals);
     try (RedisEndpoint destination = redisOptions.endpoint(Objects.requireNonNull(url));
         RedisEndpoint source = port.endpoint("--from");
         RedisMigration migration =
@@ -127,7 +127,7 @@ public final class RedisExport {
         throw CommandFailure.usage(
             "This cluster has the databases 0 to 15.", "Each database keeps its number.");
       }
-      source.raiseStringLimit(MAX_VALUE_BYTES);
+      source.raiseMaxBulkStringBytes(MAX_VALUE_BYTES);
       FlotillaRedisPort.requireFlotilla(source, "--from");
       for (RedisShard shard :
           RedisShard.discover(destination, destination.info(), "Give it all its slots first.")) {
@@ -135,7 +135,7 @@ public final class RedisExport {
         migration.add(
             new ShardCopy(
                     new FlotillaSource(source, scope),
-                    FlotillaSource.STATE,
+                    FlotillaSource.PLACEHOLDER_INFO,
                     checkDestination(shard.server()),
                     host)
                 .withDirectReads(directReads),
@@ -155,7 +155,7 @@ public final class RedisExport {
   }
 
   private static CopyTarget checkDestination(RedisEndpoint server) {
-    server.raiseStringLimit(MAX_VALUE_BYTES);
+    server.raiseMaxBulkStringBytes(MAX_VALUE_BYTES);
     // SourceState only interprets the INFO reply here, so its connection number is irrelevant.
     SourceState state = new SourceState(server.info(), 0);
     // Reject a Flotilla destination: it could be the source cluster itself, and the copy deletes

@@ -97,7 +97,7 @@ public final class RedisImport {
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
-    TerminalHost host = new TerminalHost(terminal, json, signals);
+    TerminalMigrationHost host = new TerminalMigrationHost(terminal, json, signals);
     try (RedisEndpoint seed = redisOptions.endpoint(Objects.requireNonNull(url));
         RedisEndpoint port = destination.endpoint("--to");
         RedisMigration migration =
@@ -106,11 +106,11 @@ public final class RedisImport {
                     overwrite, options.prune(), options.once(), comparesAll),
                 host)) {
       CopyTarget target = checkDestination(port);
-      seed.raiseStringLimit(target.maxValueBytes());
+      seed.raiseMaxBulkStringBytes(target.maxValueBytes());
       Map<String, String> info = seed.info();
       for (RedisShard sourceShard : shards(seed, info)) {
         RedisEndpoint source = sourceShard.server();
-        source.raiseStringLimit(target.maxValueBytes());
+        source.raiseMaxBulkStringBytes(target.maxValueBytes());
         // The source's INFO reply before the copy, and the sequence number of the connection that
         // returned it.
         SourceState initialState =
@@ -155,7 +155,7 @@ public final class RedisImport {
     FlotillaRedisPort.requireFlotilla(port, "--to");
     Reply limit = port.inDatabase(0).call("CONFIG", "GET", "proto-max-bulk-len");
     int maxValueBytes = Integer.parseInt(RedisReplies.text(RedisReplies.item(limit, 1)));
-    port.raiseStringLimit(maxValueBytes);
+    port.raiseMaxBulkStringBytes(maxValueBytes);
     return new CopyTarget(port, maxValueBytes, CommandContext.DATABASES, true);
   }
 

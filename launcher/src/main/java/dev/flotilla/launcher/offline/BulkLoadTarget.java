@@ -68,7 +68,7 @@ final class BulkLoadTarget implements KeyTarget {
     }
     KvBulkLoad.NewKey stored = load.begin(key.name());
     parts.forEachRemaining(part -> stored.addPart(part.getNumber(), part.getContent()));
-    stored.finish(key.type().stored(), value, key.expiresAtMillis());
+    stored.finish(key.type().storedType(), value, key.expiresAtMillis());
     report.countWritten();
   }
 

@@ -82,7 +82,7 @@ public final class DryRunTarget implements KeyTarget {
   public void writeLibrary(ByteString code) {
     try {
       if (new StoredLibraries(cluster::call).hasLibraryWithSameName(code)) {
-        report.note("exists already: " + StoredLibraries.describe(code));
+        report.printNotice("exists already: " + StoredLibraries.describe(code));
       }
       report.countLibrary();
     } catch (DumpException e) {

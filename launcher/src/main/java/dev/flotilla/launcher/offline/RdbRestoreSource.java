@@ -89,12 +89,12 @@ public final class RdbRestoreSource implements RestoreSource {
   }
 
   @Override
-  public long millis() {
+  public long clusterClockMillis() {
     return savedMillis;
   }
 
   @Override
-  public List<String> keyspaces() {
+  public List<String> etcdKeyspaces() {
     return List.of();
   }
 
@@ -115,7 +115,7 @@ public final class RdbRestoreSource implements RestoreSource {
       Workspace workspace,
       ProgressMeter progress)
       throws IOException {
-    if (initialState.level() < Levels.V0_6) {
+    if (initialState.featureLevel() < Levels.V0_6) {
       throw new RestoreRefusedException(
           "RDB files need nodes of release %s or later".formatted(Levels.release(Levels.V0_6)),
           "Start every node with that release, and repeat the command.");

@@ -194,7 +194,7 @@ public final class ClusterOption {
    * Returns the option to append to suggested commands, with a leading space, or an empty string if
    * the option is not needed.
    */
-  public String argument() {
+  public String commandSuffix() {
     return explicitValue().isEmpty() || effectiveValue().equals(environment.get(CLUSTER_VARIABLE))
         ? ""
         : " --cluster " + effectiveValue();

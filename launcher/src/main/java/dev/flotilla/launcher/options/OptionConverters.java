@@ -69,7 +69,8 @@ public final class OptionConverters {
       try {
         return Durations.parse(text, Duration.ofSeconds(1), Duration.ofDays(36_500));
       } catch (InvalidValueException e) {
-        throw conversionError("expected a period such as 30s, 15m, 6h or 14d, " + e.found(), e);
+        throw conversionError(
+            "expected a period such as 30s, 15m, 6h or 14d, " + e.inputDescription(), e);
       }
     }
   }

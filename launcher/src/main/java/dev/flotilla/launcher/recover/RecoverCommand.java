@@ -153,7 +153,7 @@ public final class RecoverCommand implements Callable<Integer> {
     checkOptions();
     ClusterConfig config = cluster.config();
     try (ClusterConnection connection = new ClusterConnection(config, timeout, false);
-        GrpcRecoveryPorts ports =
+        GrpcRecoveryPorts remoteCalls =
             new GrpcRecoveryPorts(
                 FileLayout.of(config),
                 config.grpcAddresses(),
@@ -164,7 +164,7 @@ public final class RecoverCommand implements Callable<Integer> {
         WorkDirectory work = new WorkDirectory(workDirectory);
         RecoveryPlan plan =
             new GroupRecovery(
-                    ports,
+                    remoteCalls,
                     backups == null ? null : newestArchivedLog(backups.archive()),
                     work.workspace(),
                     ProgressDisplay.meter(terminal))

@@ -55,14 +55,14 @@ final class BalancerRestart {
   List<BalancerSummary> restartOrder() {
     List<BalancerSummary> all = environment.balancers();
     all.stream()
-        .filter(each -> !each.runs())
+        .filter(each -> !each.running())
         .forEach(each ->
             terminal.printErr(
                 "warning: the balancer %s is %s, and is not restarted"
                     .formatted(each.name(), each.state())));
     List<BalancerSummary> running =
         all.stream()
-            .filter(BalancerSummary::runs)
+            .filter(BalancerSummary::running)
             .sorted(Comparator.comparingInt(each -> each.masters().size()))
             .toList();
     if (running.isEmpty() || (running.size() == 1 && !options.allowDowntime)) {
@@ -118,7 +118,7 @@ final class BalancerRestart {
           () ->
               find(name)
                   .filter(current ->
-                      current.runs()
+                      current.running()
                           && (startedMillis == 0
                               || (current.sinceMillis() != 0
                                   && current.sinceMillis() != startedMillis)))

@@ -233,12 +233,12 @@ public final class RestartCommand implements Callable<Integer> {
       terminal.setInterruptNotice(
           "The turn may be reserved. To give it up: flotilla restart cancel "
               + name
-              + options.cluster.argument());
+              + options.cluster.commandSuffix());
       var _ = steps.begin(node, validity);
     }
     terminal.line(
         "%s may stop now. Within %s, restart it and run: flotilla restart end %s%s"
-            .formatted(name, Durations.format(validity), name, options.cluster.argument()));
+            .formatted(name, Durations.format(validity), name, options.cluster.commandSuffix()));
     return ExitCode.DONE;
   }
 

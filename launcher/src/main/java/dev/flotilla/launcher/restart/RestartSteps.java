@@ -124,14 +124,14 @@ final class RestartSteps {
    *
    * @throws CommandFailure if the permit could not be acquired in time
    */
-  Restart begin(Node node, Duration validity) throws InterruptedException {
+  Restart begin(Node node, Duration permitTtl) throws InterruptedException {
     AtomicReference<Restart> acquired = new AtomicReference<>();
     List<String> obstacles =
         await(
             node.name() + " waits: ",
             () -> {
               RestartPermit.Answer result =
-                  cluster.permit().tryAcquire(node.id(), allowDowntime, validity);
+                  cluster.permit().tryAcquire(node.id(), allowDowntime, permitTtl);
               result.restart().ifPresent(acquired::set);
               return result.obstacles();
             });

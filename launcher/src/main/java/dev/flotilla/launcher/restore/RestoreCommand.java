@@ -155,7 +155,7 @@ public final class RestoreCommand implements Callable<Integer> {
   private List<String> overrides = new ArrayList<>();
 
   private final Terminal terminal;
-  private final Map<String, @Nullable Object> document = Json.object();
+  private final Map<String, @Nullable Object> jsonOutput = Json.object();
 
   public RestoreCommand(Terminal terminal) {
     this.terminal = terminal;
@@ -171,7 +171,8 @@ public final class RestoreCommand implements Callable<Integer> {
             check(source);
           }
           terminal.line(
-              Json.text(Json.object("cluster", source.cluster(), "keyspaces", source.keyspaces())));
+              Json.text(
+                  Json.object("cluster", source.cluster(), "keyspaces", source.etcdKeyspaces())));
         }
       } else {
         Overrides explicitOverrides = Overrides.of(overrides, System.getenv());
@@ -219,13 +220,13 @@ public final class RestoreCommand implements Callable<Integer> {
                   ? FileLayout.initialState(config)
                   : FileLayout.initialStateForExistingData(config))
               .state();
-      Rebuild.requireKeyspaces(source.keyspaces(), initialState);
-      document.put("cluster", config.clusterId());
-      document.put("source", source.description());
+      Rebuild.requireKeyspaces(source.etcdKeyspaces(), initialState);
+      jsonOutput.put("cluster", config.clusterId());
+      jsonOutput.put("source", source.description());
       location = source.canonicalLocation();
-      document.put("place", location);
-      document.put("time", Instant.ofEpochMilli(source.wallClockMillis()).toString());
-      document.put("dryRun", dryRun);
+      jsonOutput.put("place", location);
+      jsonOutput.put("time", Instant.ofEpochMilli(source.wallClockMillis()).toString());
+      jsonOutput.put("dryRun", dryRun);
       source.notices().forEach(terminal::printErr);
       printLine(
           (dryRun ? "Dry run of " : "Restoring ")
@@ -238,7 +239,7 @@ public final class RestoreCommand implements Callable<Integer> {
             build(source, initialState, work.workspace(), ProgressDisplay.meter(textTerminal()))) {
           built.requireWithin(limits(config));
         }
-        options.print(terminal, document, "Nothing was changed.");
+        options.print(terminal, jsonOutput, "Nothing was changed.");
         return;
       }
       Map<Integer, GrpcSeedNode> nodes = new TreeMap<>();
@@ -253,7 +254,7 @@ public final class RestoreCommand implements Callable<Integer> {
               initialState,
               work.workspace(),
               new BootstrapChecks(
-                  config, connection, textTerminal(), timeout, options.cluster().argument()),
+                  config, connection, textTerminal(), timeout, options.cluster().commandSuffix()),
               new RestoreTarget(new SeedDistributor(Map.copyOf(nodes)), initialState));
         } finally {
           nodes.values().forEach(GrpcSeedNode::close);
@@ -262,7 +263,7 @@ public final class RestoreCommand implements Callable<Integer> {
     }
     options.print(
         terminal,
-        document,
+        jsonOutput,
         "Cluster %s is restored: %d nodes, groups %s. Its data is from %s."
             .formatted(
                 config.clusterId(),
@@ -281,9 +282,9 @@ public final class RestoreCommand implements Callable<Integer> {
     terminal.setInterruptNotice(RETRY_ADVICE);
     // Use the highest feature level (cluster-wide format version) that all nodes support, because
     // nodes of an earlier release could not read metadata of a higher level.
-    int level = new UpgradeReport(checks.awaitNodes("restore", _ -> false)).commonLevel();
+    int featureLevel = new UpgradeReport(checks.awaitNodes("restore", _ -> false)).commonLevel();
     Optional<List<Seed>> interrupted = nodes.findPendingSeeds();
-    document.put("resumed", interrupted.isPresent());
+    jsonOutput.put("resumed", interrupted.isPresent());
     List<Seed> seeds;
     if (interrupted.isPresent()) {
       seeds = interrupted.get();
@@ -303,7 +304,7 @@ public final class RestoreCommand implements Callable<Integer> {
       ProgressMeter progress = ProgressDisplay.meter(textTerminal());
       ClusterState stateAtLevel =
           new StateChange(initialState)
-              .put(ClusterLevel.newBuilder().setLevel(level).build())
+              .put(ClusterLevel.newBuilder().setLevel(featureLevel).build())
               .result();
       try (RestoredCluster built = build(source, stateAtLevel, workspace, progress)) {
         built.requireWithin(limits(checks.config()));
@@ -314,7 +315,7 @@ public final class RestoreCommand implements Callable<Integer> {
       }
     }
     nodes.bootstrap(seeds);
-    awaitAvailable(checks, level);
+    awaitAvailable(checks, featureLevel);
     if (pendingFile != null) {
       Files.deleteIfExists(pendingFile);
     }
@@ -343,8 +344,8 @@ public final class RestoreCommand implements Callable<Integer> {
             initialState,
             new Rebuild.Options(
                 ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),
-                source.millis(),
-                restoreOptions.floor(),
+                source.clusterClockMillis(),
+                restoreOptions.minRevision(),
                 restoreOptions.shiftTtl(),
                 // The random id of the restored cluster's new timeline.
                 new SecureRandom().nextLong(1, Long.MAX_VALUE)),
@@ -353,11 +354,12 @@ public final class RestoreCommand implements Callable<Integer> {
     RestoreReport report =
         new RestoreReport(built, source instanceof RdbRestoreSource files ? files.report() : null);
     report.lines(terminal).forEach(this::printLine);
-    document.putAll(report.document());
+    jsonOutput.putAll(report.document());
     return built;
   }
 
-  private void awaitAvailable(BootstrapChecks checks, int level) throws InterruptedException {
+  private void awaitAvailable(BootstrapChecks checks, int featureLevel)
+      throws InterruptedException {
     List<String> leaderless = checks.awaitLeaders();
     if (!leaderless.isEmpty()) {
       throw CommandFailure.noQuorum(
@@ -366,7 +368,7 @@ public final class RestoreCommand implements Callable<Integer> {
           RETRY_ADVICE);
     }
     // Wait until the nodes have read the groups and the slot assignment from the metadata group.
-    checks.awaitLayout(level, RETRY_ADVICE);
+    checks.awaitLayout(featureLevel, RETRY_ADVICE);
   }
 
   private Terminal textTerminal() {

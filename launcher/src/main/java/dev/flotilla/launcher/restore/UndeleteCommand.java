@@ -148,7 +148,7 @@ public final class UndeleteCommand implements Callable<Integer> {
   @Mixin private ClientOptions options = new ClientOptions();
 
   private final Terminal terminal;
-  private final Map<String, @Nullable Object> document = Json.object();
+  private final Map<String, @Nullable Object> jsonOutput = Json.object();
   private long overwritten;
 
   /**
@@ -211,7 +211,7 @@ public final class UndeleteCommand implements Callable<Integer> {
           sources.apply(dryRunReport),
           new DryRunTarget(cluster, dryRunReport),
           options.progress(terminal, "checked"));
-      overwritten = overwrite ? dryRunReport.kept() : 0;
+      overwritten = overwrite ? dryRunReport.keptExisting() : 0;
       if (dryRun) {
         return dryRunReport;
       }
@@ -299,7 +299,7 @@ public final class UndeleteCommand implements Callable<Integer> {
         source.rollForward(millis, scope.sourcePrefix());
       }
       Instant time = Instant.ofEpochMilli(source.wallClockMillis());
-      document.putAll(Json.object("cluster", source.cluster(), "time", time.toString()));
+      jsonOutput.putAll(Json.object("cluster", source.cluster(), "time", time.toString()));
       source.notices().forEach(terminal::printErr);
       textTerminal.line(
           "Reading the prefix '%s' of the cluster %s, as of %s."
@@ -308,7 +308,7 @@ public final class UndeleteCommand implements Callable<Integer> {
           new BackupKeySource.Selection(
               scope.sourcePrefix(),
               scope.destinationPrefix(),
-              source.millis(),
+              source.clusterClockMillis(),
               shiftTtl,
               keepStoredForm);
       try (BackupKeys keys =
@@ -327,9 +327,9 @@ public final class UndeleteCommand implements Callable<Integer> {
 
   private void print(CopyReport report) {
     // A dry run counts every existing key as kept, even those that --overwrite would replace.
-    long kept = overwrite ? 0 : report.kept();
-    long written = report.written() + report.kept() - kept;
-    document.putAll(
+    long kept = overwrite ? 0 : report.keptExisting();
+    long written = report.written() + report.keptExisting() - kept;
+    jsonOutput.putAll(
         Json.object(
             "dryRun",
             dryRun,
@@ -361,6 +361,6 @@ public final class UndeleteCommand implements Callable<Integer> {
     if (report.expired() > 0) {
       lines.add("With --shift-ttl, the expired keys come back with the time that they had left.");
     }
-    options.print(terminal, document, lines.toArray(String[]::new));
+    options.print(terminal, jsonOutput, lines.toArray(String[]::new));
   }
 }

@@ -93,7 +93,7 @@ public final class ChangeDisplay {
     Terminal textTerminal = options.json() ? terminal.stderrOnly() : terminal;
     if (!flags.dryRun) {
       terminal.setInterruptNotice(
-          CONTINUES_NOTICE + " See also: flotilla status" + options.cluster().argument());
+          CONTINUES_NOTICE + " See also: flotilla status" + options.cluster().commandSuffix());
     }
     textTerminal.line(change.summary() + estimate(change));
     ObjectNode document = Json.MAPPER.valueToTree(change);

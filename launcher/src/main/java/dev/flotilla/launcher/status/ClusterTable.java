@@ -80,9 +80,9 @@ public final class ClusterTable {
   /**
    * Returns the table, followed by the summary lines and the findings.
    *
-   * @param arguments options that select this cluster, appended to suggested commands
+   * @param clusterArguments options that select this cluster, appended to suggested commands
    */
-  public String text(Terminal terminal, String arguments) {
+  public String text(Terminal terminal, String clusterArguments) {
     Table table =
         new Table(
             "NODE",
@@ -131,7 +131,7 @@ public final class ClusterTable {
     lines.addAll(lockLines(GroupLocks.listFrom(view)));
     lines.addAll(QuotaTable.summary(view.quotas()));
     HotSlot.listFrom(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
-    lines.add(advice(terminal, diagnosis, arguments));
+    lines.add(formatFindings(terminal, diagnosis, clusterArguments));
     return String.join(System.lineSeparator(), lines);
   }
 
@@ -144,7 +144,7 @@ public final class ClusterTable {
    * sites (data centers), so the bound holds for a balancer in any of the nodes' sites.
    */
   private static long staleReadsMillis(ClusterView view) {
-    return RedisOptions.staleMillis(SiteRoundTrip.longestNanos(view.roundTrips()));
+    return RedisOptions.maxStalenessMillis(SiteRoundTrip.longestNanos(view.roundTrips()));
   }
 
   public static String staleReadsLine(long millis) {
@@ -224,12 +224,13 @@ public final class ClusterTable {
   }
 
   /** Formats each finding with its suggested commands, then the conclusion. */
-  public static String advice(Terminal terminal, Diagnosis diagnosis, String arguments) {
+  public static String formatFindings(
+      Terminal terminal, Diagnosis diagnosis, String clusterArguments) {
     List<String> lines = new ArrayList<>();
     for (Finding finding : diagnosis.findings()) {
       boolean isBad = finding.severity() == Severity.BAD;
       lines.add(isBad ? terminal.red(finding.text()) : terminal.yellow(finding.text()));
-      finding.commands().forEach(command -> lines.add("  " + command + arguments));
+      finding.commands().forEach(command -> lines.add("  " + command + clusterArguments));
       String since =
           finding.sinceMillis() == 0 ? "" : "since " + formatTime(finding.sinceMillis()) + ", ";
       lines.add(

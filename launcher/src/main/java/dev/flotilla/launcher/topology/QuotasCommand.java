@@ -132,8 +132,8 @@ public final class QuotasCommand implements Callable<Integer> {
    * Returns the bytes stored under the prefix. Uses an existing quota's count if the count is
    * complete and no group is unresponsive, and scans the keys otherwise.
    */
-  private long usedBytes(HttpApi http, QuotaReport planned, String prefix) {
-    for (QuotaStatus quota : planned.quotas()) {
+  private long usedBytes(HttpApi http, QuotaReport dryRunReport, String prefix) {
+    for (QuotaStatus quota : dryRunReport.quotas()) {
       if (quota.prefix().equals(prefix) && !quota.counting() && quota.silentGroups().isEmpty()) {
         return quota.usedBytes();
       }

@@ -71,9 +71,9 @@ final class BackupOptionsTest {
             "HTTPS_PROXY", "u:hidden@proxy",
             "no_proxy", ".test");
     S3Settings other = settings(pod, "s3://bucket", "--s3-endpoint=http://127.0.0.1:1");
-    assertThat(other.route())
-        .isEqualTo(new S3Settings.Route("/ca.pem", "", "u:hidden@proxy", ".test"));
-    assertThat(other.login())
+    assertThat(other.networkOptions())
+        .isEqualTo(new S3Settings.NetworkSettings("/ca.pem", "", "u:hidden@proxy", ".test"));
+    assertThat(other.credentials())
         .isEqualTo(
             new S3Settings.WebIdentity("arn:r", "flotilla-backup", "/token", other.endpoint()));
     assertThat(other.toString()).doesNotContain("hidden");

@@ -68,18 +68,19 @@ class PreflightTest {
   void anAddressThatOthersReachNeedsTlsOrConsent() {
     ClusterConfig open = new LocalLayout(8080, 1, 1).config("c", directory);
     Map<String, HostPort> here = Map.of("n1 grpc", new HostPort("127.0.0.1", 7001));
-    Preflight.requireProtected(open, here);
+    Preflight.requireTlsIfExposed(open, here);
     for (String host : List.of("0.0.0.0", "::", "10.0.0.1")) {
       Map<String, HostPort> wanted = Map.of("n1 grpc", new HostPort(host, 7001));
       assertThatExceptionOfType(CommandFailure.class)
-          .isThrownBy(() -> Preflight.requireProtected(open, wanted))
+          .isThrownBy(() -> Preflight.requireTlsIfExposed(open, wanted))
           .satisfies(e -> {
             assertThat(e.exitCode()).isEqualTo(ExitCode.BAD_CONFIGURATION);
             assertThat(e.advice()).contains("flotilla cert create", "--insecure");
           });
       ClusterConfig.Admin admin = ClusterConfig.Admin.LOOPBACK;
-      Preflight.requireProtected(open.with(new ClusterConfig.Security(admin, true, null)), wanted);
-      Preflight.requireProtected(
+      Preflight.requireTlsIfExposed(
+          open.with(new ClusterConfig.Security(admin, true, null)), wanted);
+      Preflight.requireTlsIfExposed(
           open.with(
               new ClusterConfig.Security(admin, false, ClusterConfig.Tls.inDirectory(directory))),
           wanted);

@@ -136,7 +136,8 @@ final class CutoverTest {
           imports
               ? new ShardCopy(
                   new RedisSource(theirs, scope), new SourceState(theirs.info(), 1), into, host)
-              : new ShardCopy(new FlotillaSource(ours, scope), FlotillaSource.STATE, into, host);
+              : new ShardCopy(
+                  new FlotillaSource(ours, scope), FlotillaSource.PLACEHOLDER_INFO, into, host);
       if (bypassesPort) {
         DirectWrites writes =
             new DirectWrites(report ->
@@ -222,7 +223,7 @@ final class CutoverTest {
     MigrationReport report = copy();
 
     assertThat(count("cmdstat_scan:calls=")).isEqualTo(scans[0]);
-    assertThat(report.document())
+    assertThat(report.jsonResult())
         .containsEntry("comparedAfterStop", 3L)
         .containsEntry("compared", 305L);
     assertEqual(report);
@@ -461,7 +462,9 @@ final class CutoverTest {
     prepare(isImport);
     afterStop = () -> write(source, "SET late 1");
 
-    assertThat(copy().document()).containsEntry("equal", false).containsEntry("stillWritten", true);
+    assertThat(copy().jsonResult())
+        .containsEntry("equal", false)
+        .containsEntry("stillWritten", true);
   }
 
   @Test
@@ -559,7 +562,9 @@ final class CutoverTest {
     prepare(true);
     duringObservation = () -> write(source, "XREADGROUP GROUP g0 c0 COUNT 1 STREAMS stream0 >");
 
-    assertThat(copy().document()).containsEntry("equal", false).containsEntry("stillWritten", true);
+    assertThat(copy().jsonResult())
+        .containsEntry("equal", false)
+        .containsEntry("stillWritten", true);
   }
 
   @Test

@@ -50,7 +50,7 @@ final class BackupKeySourceTest {
     placeholder
         .getPutBuilder()
         .setKey(ByteString.copyFromUtf8("redis/0/half"))
-        .setType(KeyType.LIST.stored())
+        .setType(KeyType.LIST.storedType())
         .setValue(StoredCollection.IMPORT_PLACEHOLDER);
     List<byte[]> commands =
         List.of(

@@ -24,7 +24,7 @@ public final class AccessChangeException extends RuntimeException {
     NEEDED_FOR_MANAGEMENT("invalid auth management"),
     /** Every attempt conflicted with a concurrent change. */
     BUSY("too many changes at once"),
-    TOO_MANY("too many users and roles"),
+    TOO_MANY_ENTRIES("too many users and roles"),
     READ_ONLY("users and roles come from a file, or this cluster has no place for them");
 
     private final String text;

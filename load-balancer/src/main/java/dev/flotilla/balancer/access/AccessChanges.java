@@ -274,7 +274,7 @@ public final class AccessChanges {
 
   private static AccessTable buildWithinLimit(AccessTable.Builder next) {
     AccessTable table = next.build();
-    require(table.getSerializedSize() <= MAX_BYTES, Reason.TOO_MANY);
+    require(table.getSerializedSize() <= MAX_BYTES, Reason.TOO_MANY_ENTRIES);
     return table;
   }
 }

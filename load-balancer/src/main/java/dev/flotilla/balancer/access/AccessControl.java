@@ -83,7 +83,7 @@ public final class AccessControl {
    * queue is full, as with {@link #hash}.
    */
   public CompletableFuture<Optional<String>> logIn(String name, String password) {
-    CompletableFuture<Void> keyRefresh = awaitKeys(password);
+    CompletableFuture<Void> keyRefresh = awaitJwtKeys(password);
     return keyRefresh == null
         ? checkLogin(name, password)
         : keyRefresh.thenCompose(_ -> checkLogin(name, password));
@@ -127,7 +127,7 @@ public final class AccessControl {
    * @return a future that always completes normally after the refresh, or null if no refresh is
    *     needed
    */
-  public @Nullable CompletableFuture<Void> awaitKeys(String authorization) {
+  public @Nullable CompletableFuture<Void> awaitJwtKeys(String authorization) {
     return jwt == null || !authorization.contains(".")
         ? null
         : jwt.awaitKeys(bareToken(authorization));

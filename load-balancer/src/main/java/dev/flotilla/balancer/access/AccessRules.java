@@ -68,7 +68,7 @@ public final class AccessRules {
   }
 
   /** Returns whether authentication is disabled. */
-  public boolean isOpen() {
+  public boolean isAuthDisabled() {
     return !table.getEnabled();
   }
 

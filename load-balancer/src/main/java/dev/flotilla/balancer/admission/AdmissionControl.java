@@ -28,7 +28,7 @@ public final class AdmissionControl {
    * Requests and values up to this size reserve no memory. Only the number of requests in flight
    * limits them.
    */
-  public static final int SMALL_BYTES = KvRequest.INLINE_BYTES;
+  public static final int SMALL_BYTES = KvRequest.SMALL_RESPONSE_BYTES;
 
   /** The minimum memory quota per caller. It fits the largest request of any protocol. */
   private static final long MIN_SHARE_BYTES = 16 << 20;
@@ -42,7 +42,7 @@ public final class AdmissionControl {
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
   final KvService service;
-  final ValueReader values;
+  final ValueReader valueReader;
   final RequestBudget requests;
   final MemoryBudget memory;
 
@@ -96,10 +96,10 @@ public final class AdmissionControl {
     this.access = access;
     this.audit = audit;
     this.service = service;
-    this.values = new ValueReader(service, System::nanoTime);
+    this.valueReader = new ValueReader(service, System::nanoTime);
     this.limits = limits;
     this.maxValueBytes = limits.maxValueBytes();
-    this.knowsValueLimit = !limits.followsCluster();
+    this.knowsValueLimit = !limits.usesClusterValueLimit();
     this.requests = new RequestBudget(limits.maxOperations());
     // A payload is in memory twice (COPIES): as received and as forwarded.
     this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
@@ -140,7 +140,7 @@ public final class AdmissionControl {
 
   /** Adopts the cluster-wide limit on value sizes, unless this balancer has a fixed limit. */
   public void updateValueLimit(int bytes) {
-    if (limits.followsCluster()) {
+    if (limits.usesClusterValueLimit()) {
       maxValueBytes = Math.min(bytes, limits.maxValueBytes());
       knowsValueLimit = true;
     }
@@ -232,7 +232,11 @@ public final class AdmissionControl {
               ? null
               : refused(FailureCode.TOO_LARGE, "the range begins after a key that is too long");
       // These requests carry no key or value to validate.
-      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ -> null;
+      case KvRequest.WriteProbe _,
+          KvRequest.Sizes _,
+          KvRequest.Count _,
+          KvRequest.ExpiredFieldKeys _ ->
+          null;
       case KvRequest.Txn _ ->
           refused(FailureCode.BAD_REQUEST, "a transaction cannot be a part of another request");
     };

@@ -7,8 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The limits that admission control applies to all operations.
  *
- * @param followsCluster whether the cluster-wide limit on value sizes applies in addition to {@code
- *     maxValueBytes}
+ * @param usesClusterValueLimit whether the cluster-wide limit on value sizes applies in addition to
+ *     {@code maxValueBytes}
  * @param maxOperations the maximum number of operations in flight
  * @param maxMemoryBytes the memory budget for large requests and responses
  * @param maxTimeout the maximum timeout of an operation, which is also the default
@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 public record AdmissionLimits(
     int maxKeyBytes,
     int maxValueBytes,
-    boolean followsCluster,
+    boolean usesClusterValueLimit,
     int maxOperations,
     long maxMemoryBytes,
     Duration maxTimeout) {

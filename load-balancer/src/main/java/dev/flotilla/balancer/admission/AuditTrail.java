@@ -36,7 +36,7 @@ public final class AuditTrail implements AutoCloseable {
   private static final int MAX_QUEUED_LINES = 8_192;
   private static final long RETRY_MILLIS = 1_000;
   private static final long CLOSE_MILLIS = 1_000;
-  private static final long SUMMARY_CHECK_MILLIS = 5_000;
+  private static final long DELETION_SUMMARY_CHECK_MILLIS = 5_000;
 
   /**
    * The per-caller limit on logged denials. A flood of denials would rotate older lines out of the
@@ -261,7 +261,7 @@ public final class AuditTrail implements AutoCloseable {
   private void writeAll() {
     try {
       while (true) {
-        String line = lines.poll(SUMMARY_CHECK_MILLIS, TimeUnit.MILLISECONDS);
+        String line = lines.poll(DELETION_SUMMARY_CHECK_MILLIS, TimeUnit.MILLISECONDS);
         if (line != null) {
           write(line);
         }

@@ -69,7 +69,7 @@ public final class Caller {
    * callers with a non-admin certificate are restricted.
    */
   public Permissions permissions(AccessRules rules) {
-    if (rules.isOpen()) {
+    if (rules.isAuthDisabled()) {
       boolean nonAdminCertificate =
           principal != null
               && principal.credential().isEmpty()

@@ -267,7 +267,7 @@ public final class Permit implements AutoCloseable {
                   return reserved;
                 });
     return admission
-        .values
+        .valueReader
         .transact(txn, options, quota)
         .thenApply(answer -> {
           int bytes = answer instanceof KvAnswer.Committed done ? done.valueBytes() : 0;
@@ -286,7 +286,7 @@ public final class Permit implements AutoCloseable {
   public List<CompletableFuture<KvAnswer>> executeAll(
       List<? extends KvRequest> requests, CallOptions options) {
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
-    boolean writes = requests.stream().anyMatch(KvRequest::command);
+    boolean writes = requests.stream().anyMatch(KvRequest::isWrite);
     PhaseTimer shared =
         new PhaseTimer(writes ? LatencyPhase.COMMITTING : LatencyPhase.READING, System.nanoTime());
     CallOptions timedOptions = new CallOptions(options.timeoutNanos(), options.identity(), shared);
@@ -332,7 +332,7 @@ public final class Permit implements AutoCloseable {
         refused,
         get,
         options,
-        timedOptions -> admission.values.read(get, timedOptions, this::reserve));
+        timedOptions -> admission.valueReader.read(get, timedOptions, this::reserve));
   }
 
   /**
@@ -340,7 +340,7 @@ public final class Permit implements AutoCloseable {
    * been admitted. The read is therefore neither audited nor rate-limited.
    */
   public CompletableFuture<KvAnswer> readExpiry(KvRequest.SingleKey request, CallOptions options) {
-    return admission.access().rules().isOpen()
+    return admission.access().rules().isAuthDisabled()
             || permissions().mayRead(KeyInterval.ofKey(request.key()))
         ? admission.service.execute(
             KvRequest.Read.withoutValue(request.key(), KvRequest.Consistency.LEASE), options)
@@ -355,7 +355,7 @@ public final class Permit implements AutoCloseable {
    */
   public CompletableFuture<KvAnswer> readLarge(
       KvRequest.Read get, KvAnswer.Found seen, CallOptions options) {
-    return admission.values.readLarge(get, seen, options, this::reserve);
+    return admission.valueReader.readLarge(get, seen, options, this::reserve);
   }
 
   /**
@@ -377,7 +377,7 @@ public final class Permit implements AutoCloseable {
   }
 
   private KvAnswer.@Nullable Failed checkPermissions(KvRequest request) {
-    boolean audited = audit().logsOperations(request.command());
+    boolean audited = audit().logsOperations(request.isWrite());
     return needsNoCheck(audited) ? null : checkAccess(RequiredAccess.of(request), audited, true);
   }
 
@@ -482,7 +482,7 @@ public final class Permit implements AutoCloseable {
   }
 
   private boolean needsNoCheck(boolean audited) {
-    return !audited && admission.access().rules().isOpen();
+    return !audited && admission.access().rules().isAuthDisabled();
   }
 
   private KvAnswer.@Nullable Failed checkAccess(

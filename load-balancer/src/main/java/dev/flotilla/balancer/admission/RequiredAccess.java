@@ -28,10 +28,10 @@ import java.util.Locale;
  * counter's sum.
  *
  * @param name the operation's name, such as {@code put}, {@code txn} or {@code grant_lease}
- * @param level the required privilege
+ * @param privilege the required privilege
  * @param uses the keys and ranges that the request reads or writes
  */
-record RequiredAccess(String name, Privilege level, List<KeyRangeAccess> uses) {
+record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> uses) {
   boolean isPermitted(Permissions granted) {
     for (KeyRangeAccess use : uses) {
       if ((use.reads() && !granted.mayRead(use.keys()))
@@ -39,7 +39,7 @@ record RequiredAccess(String name, Privilege level, List<KeyRangeAccess> uses) {
         return false;
       }
     }
-    return granted.includes(level) && (granted.mayMassDelete() || deletedRanges().isEmpty());
+    return granted.includes(privilege) && (granted.mayMassDelete() || deletedRanges().isEmpty());
   }
 
   /** The ranges that the request deletes. No other write covers more than one key. */
@@ -83,9 +83,9 @@ record RequiredAccess(String name, Privilege level, List<KeyRangeAccess> uses) {
             .formatted(describeKeys(use.keys()), who, unwritable ? "write" : "read");
       }
     }
-    return granted.includes(level)
+    return granted.includes(privilege)
         ? "permission denied: a role of " + who + " is denied mass deletion"
-        : "permission denied: this needs the level " + name(level);
+        : "permission denied: this needs the level " + name(privilege);
   }
 
   private static String describeKeys(KeyInterval keys) {
@@ -121,8 +121,9 @@ record RequiredAccess(String name, Privilege level, List<KeyRangeAccess> uses) {
   }
 
   static RequiredAccess of(KvRequest request) {
-    Privilege level = request instanceof KvRequest.Probe ? Privilege.OBSERVE : Privilege.USER;
-    return new RequiredAccess(request.op().text(), level, request.uses());
+    Privilege privilege =
+        request instanceof KvRequest.WriteProbe ? Privilege.OBSERVE : Privilege.USER;
+    return new RequiredAccess(request.op().text(), privilege, request.keyAccesses());
   }
 
   /** Returns the access that one operation of a transaction over sharded keys requires. */
@@ -147,14 +148,14 @@ record RequiredAccess(String name, Privilege level, List<KeyRangeAccess> uses) {
     return switch (request) {
       case MvccRequest.Execute(_, Command command) -> {
         addKeyUses(command.getTxn(), uses);
-        yield new RequiredAccess(name(command.getOpCase()), level(command), uses);
+        yield new RequiredAccess(name(command.getOpCase()), privilege(command), uses);
       }
       case MvccRequest.Read(_, Query query, _, _, _) -> {
         if (query.hasRange()) {
           uses.add(use(query.getRange()));
         }
         addKeyUses(query.getTxn(), uses);
-        yield new RequiredAccess(name(query.getOpCase()), level(query), uses);
+        yield new RequiredAccess(name(query.getOpCase()), privilege(query), uses);
       }
     };
   }
@@ -163,7 +164,7 @@ record RequiredAccess(String name, Privilege level, List<KeyRangeAccess> uses) {
     return operation.name().toLowerCase(Locale.ROOT);
   }
 
-  private static Privilege level(Command command) {
+  private static Privilege privilege(Command command) {
     return switch (command.getOpCase()) {
       // A lease's keys must first be read from the group, so they are checked separately.
       case TXN, GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> Privilege.USER;
@@ -175,7 +176,7 @@ record RequiredAccess(String name, Privilege level, List<KeyRangeAccess> uses) {
     };
   }
 
-  private static Privilege level(Query query) {
+  private static Privilege privilege(Query query) {
     return switch (query.getOpCase()) {
       case RANGE, TXN, LEASE, LEASES, STATE -> Privilege.USER;
       // History is read once for all watches; each watch is checked for its own keys.

@@ -74,7 +74,7 @@ public final class TrackedOperation implements OperationRecord {
   static TrackedOperation of(Permit permit, KvRequest request, @Nullable PhaseTimer shared) {
     Op op = request.op();
     TrackedOperation operation =
-        new TrackedOperation(permit, CallerProtocol.HTTP, op.text(), request.command(), shared);
+        new TrackedOperation(permit, CallerProtocol.HTTP, op.text(), request.isWrite(), shared);
     operation.wantsValue = request instanceof KvRequest.Read read && read.maxValueBytes() > 0;
     return switch (request) {
       case KvRequest.SingleKey singleKey ->
@@ -88,7 +88,10 @@ public final class TrackedOperation implements OperationRecord {
       case KvRequest.Scan scan ->
           operation.withKeys(
               SHARDED_RANGE, List.of(scan.range().start()), scan.range().start().size());
-      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ ->
+      case KvRequest.WriteProbe _,
+          KvRequest.Sizes _,
+          KvRequest.Count _,
+          KvRequest.ExpiredFieldKeys _ ->
           operation;
     };
   }
@@ -194,7 +197,7 @@ public final class TrackedOperation implements OperationRecord {
   private long bytesOf(KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Found found -> wantsValue ? found.valueBytes() : 0;
-      case KvAnswer.Returned returned -> returned.value().size();
+      case KvAnswer.WrittenWithValue returned -> returned.value().size();
       case KvAnswer.Committed committed -> committed.valueBytes();
       case KvAnswer.Keys page ->
           page.keys().stream().mapToLong(TrackedOperation::listedBytes).sum();

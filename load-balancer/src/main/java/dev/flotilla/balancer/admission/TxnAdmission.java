@@ -22,7 +22,8 @@ record TxnAdmission(AdmissionControl admission, Caller caller, KvRequest.Txn txn
     if (invalid != null) {
       return invalid;
     }
-    if (admission.access().rules().isOpen() && !admission.audit().logsOperations(txn.writes())) {
+    if (admission.access().rules().isAuthDisabled()
+        && !admission.audit().logsOperations(txn.writes())) {
       return null;
     }
     Permissions granted = caller.permissions(admission.access().rules());

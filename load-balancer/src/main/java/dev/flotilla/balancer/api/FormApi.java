@@ -63,7 +63,7 @@ final class FormApi {
 
   private CompletableFuture<WebResponse> request(WebRequest request) {
     KvRequest operation = parse(request.body());
-    if (operation.command()) {
+    if (operation.isWrite()) {
       request.requireUnconditional();
     }
     return (operation instanceof KvRequest.Read get
@@ -121,9 +121,10 @@ final class FormApi {
     }
     requireText(key, "key");
     if (get) {
-      // A value above INLINE_BYTES is fetched by a second read, after memory has been reserved for
+      // A value above SMALL_RESPONSE_BYTES is fetched by a second read, after memory has been
+      // reserved for
       // it.
-      return KvRequest.Read.ofValue(key, KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE);
+      return KvRequest.Read.ofValue(key, KvRequest.SMALL_RESPONSE_BYTES, Consistency.LINEARIZABLE);
     }
     if (delete) {
       return Writes.delete(key, Conditions.NONE, false);

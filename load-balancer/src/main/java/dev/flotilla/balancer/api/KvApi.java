@@ -164,7 +164,7 @@ final class KvApi {
               "text/plain",
               StandardCharsets.US_ASCII.encode(Long.toString(added.result().getNumber())));
       case KvAnswer.Written _ -> response;
-      case KvAnswer.Returned old ->
+      case KvAnswer.WrittenWithValue old ->
           withNoSniff(response).body(OCTETS, old.value().asReadOnlyByteBuffer());
       default -> throw calls.unexpected(answer);
     };
@@ -202,10 +202,11 @@ final class KvApi {
             .map(KvApi::consistency)
             .orElse(Consistency.LINEARIZABLE);
     Preconditions conditions = Preconditions.ofRead(request);
-    // A value above INLINE_BYTES is fetched by a second read, after memory has been reserved for
+    // A value above SMALL_RESPONSE_BYTES is fetched by a second read, after memory has been
+    // reserved for
     // it.
     KvRequest.Read get =
-        KvRequest.Read.ofValue(key, head ? 0 : KvRequest.INLINE_BYTES, consistency);
+        KvRequest.Read.ofValue(key, head ? 0 : KvRequest.SMALL_RESPONSE_BYTES, consistency);
     CallOptions options = CallHeaders.parse(request);
     return (head ? request.permit().execute(get, options) : request.permit().read(get, options))
         .thenCompose(answer -> {

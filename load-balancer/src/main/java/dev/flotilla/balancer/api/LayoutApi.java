@@ -14,7 +14,7 @@ import dev.flotilla.client.routing.request.KvService;
 record LayoutApi(KvService service) {
 
   Route route() {
-    return Route.page(BalancerSource.PATH, _ -> layout()).withLevel(Privilege.USER);
+    return Route.operatorGet(BalancerSource.PATH, _ -> layout()).withPrivilege(Privilege.USER);
   }
 
   private WebResponse layout() {

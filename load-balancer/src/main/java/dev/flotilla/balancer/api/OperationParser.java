@@ -126,7 +126,7 @@ enum OperationParser {
         (op, json) ->
             op.equals("get")
                 ? KvRequest.Read.ofValue(
-                    key(json), KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE)
+                    key(json), KvRequest.SMALL_RESPONSE_BYTES, Consistency.LINEARIZABLE)
                 : write(op, json));
   }
 

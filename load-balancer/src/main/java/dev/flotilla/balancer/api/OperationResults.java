@@ -25,7 +25,7 @@ final class OperationResults {
         json.raw(",\"change_revision\":").number(found.changeRevision());
         json.raw(",").bytes("value", found.value());
       }
-      case KvAnswer.Returned returned -> json.raw(",").bytes("value", returned.value());
+      case KvAnswer.WrittenWithValue returned -> json.raw(",").bytes("value", returned.value());
       case KvAnswer.Written added when isAdd ->
           json.raw(",\"sum\":").number(added.result().getNumber());
       default -> {}

@@ -141,7 +141,7 @@ final class PrefixDeleteApi {
       var _ =
           (limit.isPresent()
                   ? deletes.step(before, limit.get(), options)
-                  : deletes.next(before, options))
+                  : deletes.stepAndPrefetch(before, options))
               .thenAccept(this::onStep)
               .exceptionally(bug -> {
                 completion.completeExceptionally(bug);

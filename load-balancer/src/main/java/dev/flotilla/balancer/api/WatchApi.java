@@ -95,12 +95,12 @@ final class WatchApi {
     }
 
     @Override
-    public boolean isPermitted() {
+    public boolean mayContinue() {
       return permit.permissions().mayRead(range);
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition position) {
+    public void onChanges(List<Event> changes, WatchPosition position) {
       JsonBytes json = new JsonBytes(128 * changes.size());
       json.raw("event: changes\nid: " + position + "\ndata: {\"changes\":[");
       String separator = "";
@@ -129,7 +129,7 @@ final class WatchApi {
      * message without one.
      */
     @Override
-    public void reached(WatchPosition position) {
+    public void onProgress(WatchPosition position) {
       body.write(utf8("event: position\nid: " + position + "\ndata: {\"changes\":[]}\n\n"));
     }
 
@@ -138,12 +138,12 @@ final class WatchApi {
      * again.
      */
     @Override
-    public void missed(WatchPosition position) {
+    public void onResumedAfterLoss(WatchPosition position) {
       body.write(utf8("event: missed\nid: " + position + "\ndata: {}\n\n"));
     }
 
     @Override
-    public void ended() {
+    public void onEnded() {
       body.end();
     }
   }

@@ -14,10 +14,10 @@ public final class CacheMetrics implements CacheEvents {
   private final LongAdder rollCalls;
   private final LongAdder reads;
   private final LongAdder hits;
-  private final LongAdder fetched;
-  private final LongAdder forwarded;
-  private final LongAdder stale;
-  private final LongAdder emptied;
+  private final LongAdder fetchedKeys;
+  private final LongAdder fallbackKeys;
+  private final LongAdder staleReadKeys;
+  private final LongAdder groupInvalidations;
   private final LongAdder bytes = new LongAdder();
 
   /**
@@ -36,10 +36,10 @@ public final class CacheMetrics implements CacheEvents {
             "flotilla_roll_call_reads",
             "Reads confirmed by quorum checks (roll calls). A pipeline counts as one read per group.");
     hits = keyCounter(registry, "hit");
-    fetched = keyCounter(registry, "fetched");
-    forwarded = keyCounter(registry, "passed_on");
-    stale = keyCounter(registry, "stale");
-    emptied =
+    fetchedKeys = keyCounter(registry, "fetched");
+    fallbackKeys = keyCounter(registry, "passed_on");
+    staleReadKeys = keyCounter(registry, "stale");
+    groupInvalidations =
         counter(
             registry,
             "flotilla_cache_emptied",
@@ -82,23 +82,23 @@ public final class CacheMetrics implements CacheEvents {
   @Override
   public void onFetch(int keys) {
     if (keys > 0) {
-      fetched.add(keys);
+      fetchedKeys.add(keys);
     }
   }
 
   @Override
   public void onFallback(int keys) {
-    forwarded.add(keys);
+    fallbackKeys.add(keys);
   }
 
   @Override
   public void onStaleRead(int keys) {
-    stale.add(keys);
+    staleReadKeys.add(keys);
   }
 
   @Override
   public void onGroupInvalidated() {
-    emptied.increment();
+    groupInvalidations.increment();
   }
 
   @Override

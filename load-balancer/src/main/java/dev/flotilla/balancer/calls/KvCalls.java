@@ -87,7 +87,7 @@ public final class KvCalls {
    */
   public static KvAnswer withRetryWarning(KvRequest call, CallOptions options, KvAnswer answer) {
     if (options.identity() != null
-        && call.command()
+        && call.isWrite()
         && answer instanceof KvAnswer.Failed failed
         && failed.outcome() == OutcomeCode.NOT_APPLIED
         && failed.code().retryable()) {
@@ -181,15 +181,15 @@ public final class KvCalls {
   public static long revision(KvAnswer answer) {
     return switch (answer) {
       case KvAnswer.Written written -> written.revision();
-      case KvAnswer.Returned returned -> returned.revision();
+      case KvAnswer.WrittenWithValue returned -> returned.revision();
       case KvAnswer.OutOfBounds refused -> refused.revision();
       case KvAnswer.ConditionFailed failed -> failed.revision();
       case KvAnswer.Found found -> found.revision();
       case KvAnswer.Absent _,
           KvAnswer.Keys _,
-          KvAnswer.Sums _,
+          KvAnswer.KeySizes _,
           KvAnswer.KeyCounts _,
-          KvAnswer.DueKeys _,
+          KvAnswer.ExpiredFieldKeys _,
           KvAnswer.Failed _ ->
           0;
       // These are outcomes of whole transactions. KeyReserved reports a conflict with an older
@@ -247,12 +247,12 @@ public final class KvCalls {
           notApplied(412, "OUT_OF_BOUNDS", answer, Refusals.reason(answer));
       case KvAnswer.Absent _, KvAnswer.Written _ ->
           notApplied(404, "NOT_FOUND", answer, "the key is absent");
-      case KvAnswer.Returned _,
+      case KvAnswer.WrittenWithValue _,
           KvAnswer.Found _,
           KvAnswer.Keys _,
-          KvAnswer.Sums _,
+          KvAnswer.KeySizes _,
           KvAnswer.KeyCounts _,
-          KvAnswer.DueKeys _ ->
+          KvAnswer.ExpiredFieldKeys _ ->
           unexpected(answer);
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ -> unexpected(answer);
     };

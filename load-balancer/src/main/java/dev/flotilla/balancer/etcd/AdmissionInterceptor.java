@@ -124,7 +124,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     AccessRules rules = admission.access().rules();
     // A port with TLS requires a certificate. With authentication enabled, a token is accepted
     // instead.
-    if (rules.isOpen() && !CertificateCheck.isAcceptedClient(session)) {
+    if (rules.isAuthDisabled() && !CertificateCheck.isAcceptedClient(session)) {
       String advice = "show a client certificate, as with --cert and --key";
       throw Status.UNAUTHENTICATED.withDescription(advice).asRuntimeException();
     }
@@ -132,7 +132,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     if (!rules.isLoaded() && needed != Privilege.ANYONE) {
       throw EtcdErrors.noLeader();
     }
-    String token = rules.isOpen() || needed == Privilege.ANYONE ? null : sentToken;
+    String token = rules.isAuthDisabled() || needed == Privilege.ANYONE ? null : sentToken;
     Optional<Principal> principal =
         token != null
             ? admission.access().identify(rules, token)

@@ -73,7 +73,7 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
    */
   private CompletableFuture<AuthenticateResponse> authenticate(
       AuthenticateRequest request, EtcdCall call) {
-    if (access.rules().isOpen()) {
+    if (access.rules().isAuthDisabled()) {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(Status.FAILED_PRECONDITION, "authentication is not enabled"));
     }
@@ -99,13 +99,13 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
         ? toResponse(
             call,
             CompletableFuture.completedFuture(
-                AuthStatusResponse.newBuilder().setEnabled(!rules.isOpen()).build()))
+                AuthStatusResponse.newBuilder().setEnabled(!rules.isAuthDisabled()).build()))
         : CompletableFuture.failedFuture(EtcdErrors.noLeader());
   }
 
   private CompletableFuture<AuthDisableResponse> disable(EtcdCall call) {
     AuthDisableResponse done = AuthDisableResponse.getDefaultInstance();
-    return access.rules().isOpen()
+    return access.rules().isAuthDisabled()
         ? toResponse(call, CompletableFuture.completedFuture(done))
         : apply(call, new Change("disable", AccessChanges.disable()), done);
   }

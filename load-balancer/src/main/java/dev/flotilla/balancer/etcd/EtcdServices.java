@@ -37,9 +37,9 @@ public final class EtcdServices implements AutoCloseable {
   private static final int CLOSE_SECONDS = 1;
 
   private final EtcdMaintenance maintenance;
-  private final OpenCalls calls;
+  private final OpenCalls openCalls;
   private final HostCluster host;
-  private final LockQueues queues;
+  private final LockQueues lockQueues;
   private final SnapshotCalls snapshots;
   private final List<ServerServiceDefinition> definitions;
   private final List<FastPathCall.Method<?>> fastPathMethods;
@@ -65,8 +65,8 @@ public final class EtcdServices implements AutoCloseable {
       Executor loop,
       Network network) {
     EtcdStore store = new EtcdStore(service, group, EtcdIdentity.of(clusterId, group, clientUrl));
-    this.calls = new OpenCalls(store, new TaskLoop(loop, environment));
-    this.queues = new LockQueues(calls);
+    this.openCalls = new OpenCalls(store, new TaskLoop(loop, environment));
+    this.lockQueues = new LockQueues(openCalls);
     this.host = host;
     EtcdCluster cluster = new EtcdCluster(store.identity(), host);
     SpaceReclaimer reclaimer = new SpaceReclaimer(store, host, environment.timer());
@@ -74,12 +74,12 @@ public final class EtcdServices implements AutoCloseable {
     this.snapshots = new SnapshotCalls(store, host, clusterId);
     EtcdCallRecorder recorder = new EtcdCallRecorder(group);
     MethodTable methods = new MethodTable(recorder);
-    EtcdKv kv = new EtcdKv(store, calls.feed, host, reclaimer);
+    EtcdKv kv = new EtcdKv(store, openCalls.eventFeed, host, reclaimer);
     kv.addTo(methods);
     this.fastPathMethods = kv.fastPathMethods(recorder);
     methods.addBidiStreaming(WatchGrpc.getWatchMethod(), client -> watch(client, network));
-    new EtcdLease(calls).addTo(methods);
-    new EtcdLocks(queues).addTo(methods);
+    new EtcdLease(openCalls).addTo(methods);
+    new EtcdLocks(lockQueues).addTo(methods);
     cluster.addTo(methods);
     maintenance.addTo(methods);
     methods.addObserverBased(
@@ -92,19 +92,19 @@ public final class EtcdServices implements AutoCloseable {
   private WatchStream watch(StreamObserver<WatchResponse> client, Network network) {
     Attributes connection = CallAttributes.current();
     ReplyBudget.Account replyMemory = network.replies().open(() -> network.disconnect(connection));
-    return new WatchStream(calls, EtcdCall.current(), client, replyMemory);
+    return new WatchStream(openCalls, EtcdCall.current(), client, replyMemory);
   }
 
   /** Whether a linearizable read of a key succeeds. */
   public CompletableFuture<Boolean> isHealthy() {
     RangeRequest.Builder key = RangeRequest.newBuilder().setKey(ByteString.copyFromUtf8("health"));
     Query query = Query.newBuilder().setRange(key.setKeysOnly(true)).build();
-    return calls.store.read(query, CallOptions.DEFAULT).handle((_, failure) -> failure == null);
+    return openCalls.store.read(query, CallOptions.DEFAULT).handle((_, failure) -> failure == null);
   }
 
   /** Whether any replica answers a read. */
   public CompletableFuture<Boolean> answersStaleReads() {
-    return calls.store.staleState(CallOptions.DEFAULT).handle((_, failure) -> failure == null);
+    return openCalls.store.staleState(CallOptions.DEFAULT).handle((_, failure) -> failure == null);
   }
 
   /** Whether writes are refused because a disk is full. */
@@ -132,8 +132,8 @@ public final class EtcdServices implements AutoCloseable {
   @Override
   public void close() {
     snapshots.close();
-    CompletableFuture.runAsync(calls::close, calls.loop)
-        .thenComposeAsync(_ -> queues.removals(), calls.loop)
+    CompletableFuture.runAsync(openCalls::close, openCalls.loop)
+        .thenComposeAsync(_ -> lockQueues.pendingKeyRemovals(), openCalls.loop)
         .completeOnTimeout(null, CLOSE_SECONDS, TimeUnit.SECONDS)
         .join();
   }

@@ -35,7 +35,7 @@ final class LockQueues {
   /** Assigns sequence numbers, so that a retried write takes effect once. */
   final ClientSession session;
 
-  private CompletableFuture<Void> removals = CompletableFuture.allOf();
+  private CompletableFuture<Void> pendingKeyRemovals = CompletableFuture.allOf();
 
   /** The create_revision of each lock key that this balancer granted recently. */
   private final Map<ByteString, Long> granted = new LinkedHashMap<>();
@@ -78,7 +78,7 @@ final class LockQueues {
               }
               return error == null;
             });
-    removals = CompletableFuture.allOf(removals, removal);
+    pendingKeyRemovals = CompletableFuture.allOf(pendingKeyRemovals, removal);
   }
 
   /**
@@ -103,7 +103,7 @@ final class LockQueues {
   }
 
   /** Completes when every removal started so far has been attempted once. */
-  CompletableFuture<Void> removals() {
-    return removals;
+  CompletableFuture<Void> pendingKeyRemovals() {
+    return pendingKeyRemovals;
   }
 }

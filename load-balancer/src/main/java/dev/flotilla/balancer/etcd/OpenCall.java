@@ -29,7 +29,7 @@ abstract class OpenCall<A> {
   OpenCall(OpenCalls calls, EtcdCall call, StreamObserver<A> client) {
     this.calls = calls;
     this.store = calls.store;
-    this.feed = calls.feed;
+    this.feed = calls.eventFeed;
     this.loop = calls.loop;
     this.call = call;
     this.client = (ServerCallStreamObserver<A>) client;

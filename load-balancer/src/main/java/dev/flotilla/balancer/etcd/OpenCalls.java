@@ -27,7 +27,7 @@ final class OpenCalls {
   final EtcdStore store;
 
   /** The shared reader of the group's history, which serves all watches. */
-  final EventFeed feed;
+  final EventFeed eventFeed;
 
   final TaskLoop loop;
   private final Set<OpenCall<?>> calls = new LinkedHashSet<>();
@@ -39,7 +39,7 @@ final class OpenCalls {
 
   OpenCalls(EtcdStore store, TaskLoop loop) {
     this.store = store;
-    this.feed = new EventFeed(store.service(), store.group(), loop);
+    this.eventFeed = new EventFeed(store.service(), store.group(), loop);
     this.loop = loop;
     this.ticks = loop.environment().task("etcd-streams");
   }

@@ -373,18 +373,18 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   private void sendFragments(WatchResponse whole) {
-    WatchResponse.Builder part = whole.toBuilder().clearEvents();
+    WatchResponse.Builder fragment = whole.toBuilder().clearEvents();
     int bytes = 0;
     for (Event event : whole.getEventsList()) {
       if (bytes > 0 && bytes + event.getSerializedSize() > EtcdStore.MAX_REQUEST_BYTES) {
-        client.onNext(part.setFragment(true).build());
-        part.clearEvents();
+        client.onNext(fragment.setFragment(true).build());
+        fragment.clearEvents();
         bytes = 0;
       }
-      part.addEvents(event);
+      fragment.addEvents(event);
       bytes += event.getSerializedSize();
     }
-    client.onNext(part.setFragment(false).build());
+    client.onNext(fragment.setFragment(false).build());
   }
 
   // ---- progress ----
@@ -411,7 +411,9 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     // A client resumes after this revision, so it must not precede a sent event or a watch's start.
     long reached = Math.max(progressRevision, sentRevision);
     long revision =
-        watches.values().stream().mapToLong(watch -> watch.next() - 1).reduce(reached, Math::max);
+        watches.values().stream()
+            .mapToLong(watch -> watch.nextRevision() - 1)
+            .reduce(reached, Math::max);
     boolean exists = revision <= Math.max(reached, feed.nextRevision() - 1);
     if (!exists || !watches.values().stream().allMatch(watch -> feed.hasSeen(watch, revision))) {
       return;
@@ -441,8 +443,8 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         watch.idleSinceNanos = nowNanos;
       } else if (watch.request.getProgressNotify()
           && nowNanos - watch.idleSinceNanos >= PROGRESS_NANOS
-          && watch.isLive()
-          && feed.nextRevision() >= watch.next()
+          && watch.isCaughtUp()
+          && feed.nextRevision() >= watch.nextRevision()
           && client.isReady()) {
         watch.idle = false;
         sentRevision = Math.max(sentRevision, feed.nextRevision() - 1);

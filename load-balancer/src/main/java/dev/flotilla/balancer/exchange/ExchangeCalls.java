@@ -97,7 +97,7 @@ record ExchangeCalls(
               call,
               request,
               permit,
-              request.command() ? withIdentity(options, call, permit) : options);
+              request.isWrite() ? withIdentity(options, call, permit) : options);
         }
       };
     } catch (IllegalArgumentException e) {
@@ -154,7 +154,10 @@ record ExchangeCalls(
               .execute(write, options)
               .thenApply(answer -> AnswerFormat.encodeWrite(write, answer));
       case KvRequest.Txn txn -> encode(permit.execute(txn, options));
-      case KvRequest.Probe _, KvRequest.Sizes _, KvRequest.Count _, KvRequest.DueKeys _ ->
+      case KvRequest.WriteProbe _,
+          KvRequest.Sizes _,
+          KvRequest.Count _,
+          KvRequest.ExpiredFieldKeys _ ->
           throw new IllegalArgumentException("an exchange has no " + request.op());
     };
   }

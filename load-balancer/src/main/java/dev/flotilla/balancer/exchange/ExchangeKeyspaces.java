@@ -128,7 +128,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
     }
     MvccRequest state =
         new MvccRequest.Read(
-            group(call.getGroup()).id(), HistoryReader.STATE, consistency, 0, false);
+            group(call.getGroup()).id(), HistoryReader.REVISION_RANGE_QUERY, consistency, 0, false);
     return runUnlessRefused(permit.authorize(state), () -> encode(service.execute(state, options)));
   }
 
@@ -204,7 +204,9 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
 
   private CompletableFuture<MvccAnswer> awaitIndex(int group, long index, CallOptions options) {
     return service.execute(
-        new MvccRequest.Read(group, HistoryReader.STATE, Consistency.STALE, index, false), options);
+        new MvccRequest.Read(
+            group, HistoryReader.REVISION_RANGE_QUERY, Consistency.STALE, index, false),
+        options);
   }
 
   /**

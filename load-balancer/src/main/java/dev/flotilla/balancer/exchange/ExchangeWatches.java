@@ -120,22 +120,22 @@ record ExchangeWatches(KeyFeeds feeds) {
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition position) {
+    public void onChanges(List<Event> changes, WatchPosition position) {
       // Never called, because isReady() always returns false.
     }
 
     @Override
-    public void reached(WatchPosition position) {
+    public void onProgress(WatchPosition position) {
       answer.complete(update(List.of(), position));
     }
 
     @Override
-    public void missed(WatchPosition position) {
-      reached(position);
+    public void onResumedAfterLoss(WatchPosition position) {
+      onProgress(position);
     }
 
     @Override
-    public void ended() {
+    public void onEnded() {
       answer.complete(AnswerFormat.refusal(FailureCode.UNAVAILABLE, "the balancer is closing"));
     }
   }
@@ -165,15 +165,15 @@ record ExchangeWatches(KeyFeeds feeds) {
     }
 
     @Override
-    public boolean isPermitted() {
+    public boolean mayContinue() {
       return permit.permissions().mayRead(keys);
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition position) {
+    public void onChanges(List<Event> changes, WatchPosition position) {
       for (Event change : changes) {
         if (!knowsTypes && change.getValueType() != 0 && change.getType() == Event.EventType.PUT) {
-          lost(
+          onChangesLost(
               AnswerFormat.unknownType(
                   change.getKv().getKey(), ValueTypes.of(change.getValueType())));
           return;
@@ -212,22 +212,22 @@ record ExchangeWatches(KeyFeeds feeds) {
     }
 
     @Override
-    public void reached(WatchPosition position) {
+    public void onProgress(WatchPosition position) {
       write(update(List.of(), position));
     }
 
     @Override
-    public void lost(String reason) {
+    public void onChangesLost(String reason) {
       write(Answer.newBuilder().setUpdate(WatchUpdate.newBuilder().setLoss(reason)));
     }
 
     @Override
-    public void missed(WatchPosition position) {
+    public void onResumedAfterLoss(WatchPosition position) {
       // The client has already been notified of the lost events, and keeps its position.
     }
 
     @Override
-    public void ended() {
+    public void onEnded() {
       body.end();
     }
   }

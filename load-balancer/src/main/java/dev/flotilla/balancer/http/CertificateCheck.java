@@ -30,7 +30,7 @@ public final class CertificateCheck {
     if (PROBE_PATHS.contains(path)) {
       return;
     }
-    if (TlsDetector.isPlainText(connection)) {
+    if (TlsDetector.isPlainTextOnTlsPort(connection)) {
       throw HttpProblem.refused(400, "TLS_REQUIRED", "this port speaks https");
     }
     SSLSession session = TlsDetector.session(connection);

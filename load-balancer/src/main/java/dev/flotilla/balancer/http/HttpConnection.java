@@ -79,7 +79,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private final HttpConnections port;
-  private final RequestAuthenticator callers;
+  private final RequestAuthenticator authenticator;
   private final Channel channel;
 
   private State state = State.IDLE;
@@ -118,9 +118,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   private boolean inputEnded;
 
-  HttpConnection(HttpConnections port, RequestAuthenticator callers, Channel channel) {
+  HttpConnection(HttpConnections port, RequestAuthenticator authenticator, Channel channel) {
     this.port = port;
-    this.callers = callers;
+    this.authenticator = authenticator;
     this.route = port.routes.unknown();
     this.channel = channel;
   }
@@ -207,8 +207,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       String path = queryStart < 0 ? uri : uri.substring(0, queryStart);
       String query = queryStart < 0 ? null : uri.substring(queryStart + 1);
       route = port.routes.find(next.method().name(), path);
-      port.siteCheck.check(next);
-      CertificateCheck.check(channel, path, port.admission.access().rules().isOpen());
+      port.hostAndOriginCheck.check(next);
+      CertificateCheck.check(channel, path, port.admission.access().rules().isAuthDisabled());
       if (next.headers().contains(HttpHeaderNames.EXPECT)
           && !HttpUtil.is100ContinueExpected(next)) {
         throw HttpProblem.refused(417, "BAD_REQUEST", "only 100-continue can be expected");
@@ -231,12 +231,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
    * Checks the caller's privilege level, applies admission control, and starts reading the body.
    */
   private void admit(IncomingRequest incoming, RequestPolicy policy) {
-    CompletableFuture<Void> keys = callers.awaitJwtKeys(incoming.head().headers(), policy.level());
-    if (keys == null) {
+    CompletableFuture<Void> jwtKeys =
+        authenticator.awaitJwtKeys(incoming.head().headers(), policy.level());
+    if (jwtKeys == null) {
       admitNow(incoming, policy);
     } else {
       state = State.HANDLING;
-      var _ = keys.thenRunAsync(() -> admitNow(incoming, policy), this::onLoop);
+      var _ = jwtKeys.thenRunAsync(() -> admitNow(incoming, policy), this::onLoop);
     }
   }
 
@@ -248,7 +249,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     deadlineNanos = now() + GRACE_NANOS;
     try {
       Caller caller =
-          callers.authenticate(incoming.head().headers(), policy.level(), incoming.path());
+          authenticator.authenticate(incoming.head().headers(), policy.level(), incoming.path());
       // Stored first, so that the request is released if it is refused.
       request = new WebRequest(this, incoming, policy, port.admission.newUncountedPermit(caller));
       request.admit();
@@ -572,7 +573,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (state == State.RECEIVING) {
       releaseRequest(); // in later states the response's write fails and releases it
     }
-    callers.close();
+    authenticator.close();
   }
 
   @Override

@@ -47,7 +47,7 @@ public final class HttpConnections implements AutoCloseable {
   /** The application that serves the remaining paths, or null if the routes serve all requests. */
   final @Nullable WebApplication application;
 
-  final SiteCheck siteCheck;
+  final HostAndOriginCheck hostAndOriginCheck;
   final AdmissionControl admission;
 
   /** The executor for blocking handlers. */
@@ -80,7 +80,7 @@ public final class HttpConnections implements AutoCloseable {
       ExecutorService blockingExecutor) {
     this.routes = routes;
     this.application = application;
-    this.siteCheck = new SiteCheck(options.hostNames());
+    this.hostAndOriginCheck = new HostAndOriginCheck(options.hostNames());
     this.admission = admission;
     this.blockingExecutor = blockingExecutor;
     this.proxies = options.proxies();

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param port the port to listen on, or 0 for any free port
  * @param hostNames the public host names by which callers may address this server; see {@link
- *     SiteCheck}
+ *     HostAndOriginCheck}
  * @param proxies the IP addresses of reverse proxies whose {@code X-Forwarded-For} header is
  *     trusted
  * @param drain how long closing waits for requests in flight

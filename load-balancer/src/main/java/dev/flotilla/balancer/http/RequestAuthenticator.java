@@ -63,7 +63,8 @@ final class RequestAuthenticator {
         proxies.contains(anonymousCaller.address()) ? headers.getAll("X-Forwarded-For") : List.of();
     String forwarded = addresses.isEmpty() ? null : addresses.getLast();
     // Public pages ignore credentials, so an expired token cannot block the login.
-    String credentials = rules.isOpen() || needed == Privilege.ANYONE ? null : credentials(headers);
+    String credentials =
+        rules.isAuthDisabled() || needed == Privilege.ANYONE ? null : credentials(headers);
     if (rules != lastRules
         || lastCaller.hasExpired()
         || !Objects.equals(forwarded, lastForwarded)
@@ -94,12 +95,12 @@ final class RequestAuthenticator {
    */
   @Nullable CompletableFuture<Void> awaitJwtKeys(HttpHeaders headers, Privilege needed) {
     String credentials =
-        admission.access().rules().isOpen() || needed == Privilege.ANYONE
+        admission.access().rules().isAuthDisabled() || needed == Privilege.ANYONE
             ? null
             : credentials(headers);
     return credentials == null || credentials.equals(lastCredentials)
         ? null
-        : admission.access().awaitKeys(credentials);
+        : admission.access().awaitJwtKeys(credentials);
   }
 
   private Caller connect(

@@ -31,7 +31,8 @@ public final class RequestValues {
     try {
       return parser.get();
     } catch (InvalidValueException e) {
-      throw HttpProblem.badRequest(name + " must be " + expectedFormat + ", " + e.found());
+      throw HttpProblem.badRequest(
+          name + " must be " + expectedFormat + ", " + e.inputDescription());
     }
   }
 }

@@ -156,11 +156,11 @@ public final class Routes {
     }
 
     /** Returns a read-only route for operators, which is served even under overload. */
-    public static Route page(String path, Handler.Blocking handler) {
+    public static Route operatorGet(String path, Handler.Blocking handler) {
       return new Route("GET", path, 0, false, Privilege.OBSERVE, handler, WebResponse::problem);
     }
 
-    public Route withLevel(Privilege needed) {
+    public Route withPrivilege(Privilege needed) {
       return new Route(method, path, maxBodyBytes, admitted, needed, handler, errors);
     }
 

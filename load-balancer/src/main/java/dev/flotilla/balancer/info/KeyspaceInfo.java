@@ -17,20 +17,20 @@ import java.util.function.Predicate;
  */
 public final class KeyspaceInfo {
   private final KeyspaceStatistics statistics;
-  private final LongSupplier shardedKeys;
+  private final LongSupplier totalKeyCount;
   private final boolean legacy;
 
   /**
    * Creates an instance.
    *
-   * @param shardedKeys supplies the last known number of keys in all hash-sharded groups, and must
-   *     not block
+   * @param totalKeyCount supplies the last known number of keys in all hash-sharded groups, and
+   *     must not block
    * @param legacy whether to report that total as {@code db0}, as release 0.5 does, even if the
    *     groups keep per-database counters
    */
-  public KeyspaceInfo(KeyspaceStatistics statistics, LongSupplier shardedKeys, boolean legacy) {
+  public KeyspaceInfo(KeyspaceStatistics statistics, LongSupplier totalKeyCount, boolean legacy) {
     this.statistics = statistics;
-    this.shardedKeys = shardedKeys;
+    this.totalKeyCount = totalKeyCount;
     this.legacy = legacy;
   }
 
@@ -75,7 +75,7 @@ public final class KeyspaceInfo {
               count -> isVisible.test(KeyInterval.ofPrefix(RedisKeys.prefix(count.getDatabase()))))
           .toList();
     }
-    long keys = isVisible.test(KeyInterval.ALL) ? shardedKeys.getAsLong() : 0;
+    long keys = isVisible.test(KeyInterval.ALL) ? totalKeyCount.getAsLong() : 0;
     return keys > 0 ? List.of(DatabaseCount.newBuilder().setKeys(keys).build()) : List.of();
   }
 }

@@ -67,8 +67,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private final RouterEnvironment environment;
   private final PeriodicTask reportTask;
   private final AggregatorClient aggregators;
-  private final SlowLogSettings settings;
-  private final RecentRefusals refusals;
+  private final SlowLogSettings slowLogSettings;
+  private final RecentRefusals limitRefusals;
 
   /**
    * A random id of this process run, which distinguishes a restarted balancer from its predecessor.
@@ -81,7 +81,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private volatile String name = "";
 
   private volatile String id = "";
-  private volatile double directPerSecond;
+  private volatile double directClientRate;
 
   // Guarded by this.
   private final Deque<SecondTotals> recent = new ArrayDeque<>();
@@ -107,8 +107,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     this.counter = new LoadCounter(environment.random(), now());
     this.slowLog = new SlowLog(() -> name, clock);
     this.aggregators = new AggregatorClient(calls, environment.ticker()::nanoTime);
-    this.settings = new SlowLogSettings(slowLog, meta, () -> cluster.layout().level());
-    this.refusals = new RecentRefusals(environment.ticker()::nanoTime);
+    this.slowLogSettings = new SlowLogSettings(slowLog, meta, () -> cluster.layout().level());
+    this.limitRefusals = new RecentRefusals(environment.ticker()::nanoTime);
     this.incarnation = environment.random().nextLong();
   }
 
@@ -124,7 +124,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
 
   /** Records a Redis command that was refused because it exceeded a limit. */
   public void limitExceeded(String limit, String command, ByteString key, String error) {
-    refusals.add(
+    limitRefusals.add(
         LimitRefusal.newBuilder()
             .setLimit(limit)
             .setCommand(command.substring(0, Math.min(command.length(), MAX_COMMAND_CHARS)))
@@ -138,16 +138,16 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    * Returns the commands that any balancer has recently rejected for exceeding a limit, redacted
    * according to the reader's permissions. This method does not block.
    */
-  public List<LimitRefusal> refusals(Permissions reader) {
+  public List<LimitRefusal> limitRefusals(Permissions reader) {
     List<LimitRefusal> shared =
         aggregators.latest().map(LoadPostReply::getRefusalsList).orElse(List.of());
-    return RecentRefusals.merge(List.of(shared, refusals.list())).stream()
+    return RecentRefusals.merge(List.of(shared, limitRefusals.list())).stream()
         .map(refusal -> KeyNames.redact(reader, refusal))
         .toList();
   }
 
-  public SlowLogSettings settings() {
-    return settings;
+  public SlowLogSettings slowLogSettings() {
+    return slowLogSettings;
   }
 
   /** Whether another balancer has reported its load lately. */
@@ -167,8 +167,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    * Updates, from the nodes' status, the request rate of clients that connect to the nodes
    * directly.
    */
-  public void updateDirectRate(ClusterView view) {
-    directPerSecond =
+  public void updateDirectClientRate(ClusterView view) {
+    directClientRate =
         view.nodes().stream()
             .filter(ClusterView.Node::answers)
             .mapToDouble(node -> node.status().getHealth().getDirectRequestsPerSecond())
@@ -233,7 +233,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
         .setBalancer(id)
         .setName(name)
         .setIncarnation(incarnation)
-        .addAllRefusals(refusals.list())
+        .addAllRefusals(limitRefusals.list())
         .setSettings(log.settings());
     return aggregators.post(AggregatorClient.addresses(layout), post.build(), log.entries());
   }
@@ -242,7 +242,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    * Returns a supplier of the average load since its previous call, which covers at least the last
    * second.
    */
-  public Supplier<RecentLoad> meter() {
+  public Supplier<RecentLoad> recentLoadSupplier() {
     AtomicLong lastNanos = new AtomicLong(now());
     return () -> averageSince(lastNanos.getAndSet(now()));
   }
@@ -255,7 +255,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     Optional<LoadPostReply> others = aggregators.latest();
     return RecentLoad.of(
         mean,
-        directPerSecond,
+        directClientRate,
         others
             .map(reply -> sources(reply.getReportingList(), reply.getMissingList()))
             .orElseGet(this::localOnlySources));
@@ -314,7 +314,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
         .thenApply(others -> {
           others.ifPresent(read -> all.add(read.getOthers()));
           return new TopReports(all, new KeyNames(reader, cluster), rows)
-              .report(directPerSecond, sources(others));
+              .report(directClientRate, sources(others));
         });
   }
 
@@ -325,7 +325,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
    * @param entries the entries, newest first
    */
   public record MergedSlowLog(
-      SlowSettings settings, List<SlowEntry> entries, LoadSources sources) {}
+      SlowSettings slowLogSettings, List<SlowEntry> entries, LoadSources sources) {}
 
   /** Fetches the merged slow log. The future completes normally within a few seconds. */
   public CompletableFuture<MergedSlowLog> fetchSlowLog() {
@@ -361,7 +361,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
           id.isEmpty() ? CompletableFuture.allOf() : post(LoadPost.newBuilder().setLeaving(true));
     }
     reportTask.close();
-    settings.close();
+    slowLogSettings.close();
     finalReport.completeOnTimeout(null, FINAL_REPORT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS).join();
   }
 }

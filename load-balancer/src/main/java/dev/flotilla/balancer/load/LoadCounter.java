@@ -124,7 +124,7 @@ final class LoadCounter implements OperationListener {
           stripe.counts[i].clear();
         }
         full = stripe.samples;
-        spareSamples.inheritRate(full);
+        spareSamples.inheritSamplingRate(full);
         stripe.samples = spareSamples;
       }
       full.drainTo(sums, slots);

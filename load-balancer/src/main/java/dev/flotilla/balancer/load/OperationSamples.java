@@ -192,7 +192,7 @@ final class OperationSamples {
   }
 
   /** Sets the initial sampling rate for the previous second's load, which avoids most halvings. */
-  void inheritRate(OperationSamples before) {
+  void inheritSamplingRate(OperationSamples before) {
     stride = Math.max(1, Long.highestOneBit(2 * before.stride * before.size / CAPACITY));
   }
 

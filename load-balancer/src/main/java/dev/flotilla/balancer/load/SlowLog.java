@@ -93,11 +93,11 @@ final class SlowLog implements OperationListener {
   public void onOperationEnd(OperationRecord operation) {
     if (operation.nanos() >= thresholdNanos) {
       TimeSpent spent = operation.timeSpent();
-      int cause = spent.largest().ordinal();
+      int cause = spent.longestPhase().ordinal();
       totals[cause].increment();
       // A threshold of 0 requests every command, so pipelined commands are not deduplicated.
       if (keptThisSecond.get(cause) < MAX_PER_CAUSE_AND_SECOND
-          && (thresholdNanos == 0 || !deduplicator.isDuplicate(operation, spent.largest()))) {
+          && (thresholdNanos == 0 || !deduplicator.isDuplicate(operation, spent.longestPhase()))) {
         keptThisSecond.incrementAndGet(cause);
         add(entryOf(operation, spent));
       }
@@ -135,7 +135,7 @@ final class SlowLog implements OperationListener {
       entry.addKeys(LoadTable.truncateName(operation.keyPrefix().concat(operation.key(i))));
     }
     // "Part" is the wire name for a latency phase.
-    spent.nanos().forEach((part, nanos) -> entry.putPartMicros(part.text(), nanos / 1_000));
+    spent.nanos().forEach((phase, nanos) -> entry.putPartMicros(phase.text(), nanos / 1_000));
     return entry;
   }
 

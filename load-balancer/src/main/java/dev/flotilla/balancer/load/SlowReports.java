@@ -28,8 +28,8 @@ record SlowReports(KeyNames names) {
           .accept(entry.getMicros());
     }
     return new SlowReport(
-        slowLog.settings().getSlowerThanMicros(),
-        slowLog.settings().getMaxEntries(),
+        slowLog.slowLogSettings().getSlowerThanMicros(),
+        slowLog.slowLogSettings().getMaxEntries(),
         slowLog.entries().size(),
         byCause.entrySet().stream()
             .map(cause ->
@@ -44,20 +44,20 @@ record SlowReports(KeyNames names) {
   }
 
   /** Returns the time spent in a phase, whose wire name is "part". */
-  private static long microsOf(SlowEntry entry, LatencyPhase part) {
-    return entry.getPartMicrosOrDefault(part.text(), 0);
+  private static long microsOf(SlowEntry entry, LatencyPhase phase) {
+    return entry.getPartMicrosOrDefault(phase.text(), 0);
   }
 
   private static LatencyPhase causeOf(SlowEntry entry) {
     return Collections.max(
-        List.of(LatencyPhase.values()), Comparator.comparingLong(part -> microsOf(entry, part)));
+        List.of(LatencyPhase.values()), Comparator.comparingLong(phase -> microsOf(entry, phase)));
   }
 
   private SlowReport.Entry toReportEntry(SlowEntry entry) {
-    Map<String, Long> parts = new LinkedHashMap<>();
-    for (LatencyPhase part : LatencyPhase.values()) {
-      if (microsOf(entry, part) > 0) {
-        parts.put(part.text(), microsOf(entry, part));
+    Map<String, Long> phaseMicros = new LinkedHashMap<>();
+    for (LatencyPhase phase : LatencyPhase.values()) {
+      if (microsOf(entry, phase) > 0) {
+        phaseMicros.put(phase.text(), microsOf(entry, phase));
       }
     }
     return new SlowReport.Entry(
@@ -76,7 +76,7 @@ record SlowReports(KeyNames names) {
         entry.getBalancer(),
         entry.getOutcome(),
         emptyToNull(entry.getError()),
-        parts,
+        phaseMicros,
         causeOf(entry).text(),
         entry.getRestarts(),
         explain(entry));

@@ -14,10 +14,10 @@ import java.util.Map;
  * @param group the id of the group that the operation last waited for, or 0 if there is none
  */
 public record TimeSpent(Map<LatencyPhase, Long> nanos, int restarts, int group) {
-  private static final LatencyPhase[] PARTS = LatencyPhase.values();
+  private static final LatencyPhase[] PHASES = LatencyPhase.values();
 
-  public static TimeSpent ofSinglePhase(LatencyPhase part, long nanos) {
-    return new TimeSpent(Map.of(part, nanos), 0, 0);
+  public static TimeSpent ofSinglePhase(LatencyPhase phase, long nanos) {
+    return new TimeSpent(Map.of(phase, nanos), 0, 0);
   }
 
   /**
@@ -30,17 +30,17 @@ public record TimeSpent(Map<LatencyPhase, Long> nanos, int restarts, int group) 
     long sum = Arrays.stream(measured).sum();
     measured[LatencyPhase.QUEUED.ordinal()] += Math.max(0, totalNanos - sum);
     double scale = sum > totalNanos ? (double) totalNanos / sum : 1;
-    Map<LatencyPhase, Long> parts = new EnumMap<>(LatencyPhase.class);
-    for (LatencyPhase part : PARTS) {
-      long spent = Math.round(measured[part.ordinal()] * scale);
+    Map<LatencyPhase, Long> phaseNanos = new EnumMap<>(LatencyPhase.class);
+    for (LatencyPhase phase : PHASES) {
+      long spent = Math.round(measured[phase.ordinal()] * scale);
       if (spent > 0) {
-        parts.put(part, spent);
+        phaseNanos.put(phase, spent);
       }
     }
-    return new TimeSpent(parts, timer.restarts(), timer.group());
+    return new TimeSpent(phaseNanos, timer.retries(), timer.group());
   }
 
-  public LatencyPhase largest() {
+  public LatencyPhase longestPhase() {
     return nanos.entrySet().stream()
         .max(Map.Entry.comparingByValue())
         .map(Map.Entry::getKey)

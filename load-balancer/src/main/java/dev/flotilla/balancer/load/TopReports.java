@@ -49,16 +49,16 @@ final class TopReports {
   /**
    * Builds the report.
    *
-   * @param directPerSecond the request rate of clients that connect directly to the nodes
+   * @param directClientRate the request rate of clients that connect directly to the nodes
    * @param sources the balancers whose load is included, and those that are missing
    */
-  TopReport report(double directPerSecond, LoadSources sources) {
+  TopReport report(double directClientRate, LoadSources sources) {
     return new TopReport(
         Stream.of(failingGroups(), hotKeys(), largeValues(), slowScripts(), slowKeys())
             .flatMap(findings -> findings.limit(MAX_FINDINGS))
             .toList(),
         Rates.of(total),
-        Math.round(directPerSecond * 100) / 100.0,
+        Math.round(directClientRate * 100) / 100.0,
         namedRows(LoadKind.LOAD_KIND_PROTOCOL, Measure.CALLS, CallerProtocol.values().length),
         keys(Measure.CALLS),
         keys(Measure.BYTES),

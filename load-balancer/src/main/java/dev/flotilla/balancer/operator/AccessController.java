@@ -57,7 +57,7 @@ public final class AccessController {
   @PostMapping("/api/access")
   CompletableFuture<ObjectNode> change(WebRequest request) {
     Changes.requireJson(request);
-    Changes.requireAudit(admission);
+    Changes.requireWritableAuditLog(admission);
     Map<String, String> fields = JsonBody.strings(request.body(), Set.of("action"), FIELDS);
     String action = fields.getOrDefault("action", "");
     String user = fields.getOrDefault("user", "");
@@ -182,7 +182,9 @@ public final class AccessController {
           if (problem != null) {
             throw problem;
           }
-          return JsonBody.object().put("enabled", !access.rules().isOpen()).put("token", token);
+          return JsonBody.object()
+              .put("enabled", !access.rules().isAuthDisabled())
+              .put("token", token);
         });
   }
 

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletionException;
 final class Changes {
   private Changes() {}
 
-  static void requireAudit(AdmissionControl admission) {
+  static void requireWritableAuditLog(AdmissionControl admission) {
     if (admission.audit().mustRejectActions()) {
       throw HttpProblem.unavailable("the audit log cannot be written");
     }

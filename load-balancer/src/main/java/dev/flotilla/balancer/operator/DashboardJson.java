@@ -58,7 +58,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));
     // Records of Redis commands that exceeded a limit contain key names, so they are redacted per
     // reader and are not part of the shared snapshot.
-    var refusals = operator.load().refusals(reader);
+    var refusals = operator.load().limitRefusals(reader);
     Diagnosis diagnosis =
         refusals.isEmpty()
             ? snapshot.diagnosis()

@@ -72,7 +72,7 @@ public final class LoadController {
         request,
         "slow set",
         () ->
-            load.settings()
+            load.slowLogSettings()
                 .change(settings -> {
                   micros.ifPresent(settings::setSlowerThanMicros);
                   entries.ifPresent(settings::setMaxEntries);
@@ -81,13 +81,13 @@ public final class LoadController {
 
   @DeleteMapping("/api/slow")
   SlowReport reset(WebRequest request) {
-    return change(request, "slow reset", load.settings()::reset);
+    return change(request, "slow reset", load.slowLogSettings()::reset);
   }
 
   private SlowReport change(
       WebRequest request, String text, Supplier<CompletableFuture<SlowSettings>> change) {
     var _ = QueryString.parse(request.query(), Set.of());
-    Changes.requireAudit(admission);
+    Changes.requireWritableAuditLog(admission);
     try {
       SlowSettings updated = Changes.await(change.get());
       admission.audit().logAdminAction(request.caller(), text, SlowLogSettings.describe(updated));

@@ -66,7 +66,7 @@ public final class LogInController {
         JsonBody.strings(request.body(), Set.of("token"), Set.of())
             .getOrDefault("token", "")
             .strip();
-    CompletableFuture<Void> jwtKeys = admission.access().awaitKeys(token);
+    CompletableFuture<Void> jwtKeys = admission.access().awaitJwtKeys(token);
     if (jwtKeys != null) {
       jwtKeys.join(); // fetching the JWT signing keys has its own timeout
     }

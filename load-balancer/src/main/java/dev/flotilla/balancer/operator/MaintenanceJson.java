@@ -73,7 +73,7 @@ final class MaintenanceJson {
     if (!node.state().equals("active")) {
       adminStates.add(node.state());
     }
-    if (node.id() == snapshot.restarting()) {
+    if (node.id() == snapshot.restartingNode()) {
       adminStates.add("restarting");
     }
     return json;

@@ -62,7 +62,7 @@ public final class OperationsController {
       commits.add(
           request
               .permit()
-              .execute(new KvRequest.Probe(group.id()), CallOptions.DEFAULT)
+              .execute(new KvRequest.WriteProbe(group.id()), CallOptions.DEFAULT)
               .thenApply(answer -> new Commit(answer, System.nanoTime() - startNanos)));
     }
     boolean healthy = true;
@@ -91,7 +91,7 @@ public final class OperationsController {
   @PostMapping("/api/step-down")
   ResponseEntity<ObjectNode> stepDown(WebRequest request) {
     Changes.requireJson(request);
-    Changes.requireAudit(admission);
+    Changes.requireWritableAuditLog(admission);
     String name =
         JsonBody.strings(request.body(), Set.of("group"), Set.of()).getOrDefault("group", "");
     ClusterView cluster = KvCalls.await(operator.monitor().fetchView(service.groups(), List.of()));
@@ -137,7 +137,7 @@ public final class OperationsController {
     // Also publish the event to the dashboard's event log.
     operator
         .watch()
-        .report(Kind.STEP_DOWN, done ? Severity.INFO : Severity.WARN, name, from, message);
+        .publishEvent(Kind.STEP_DOWN, done ? Severity.INFO : Severity.WARN, name, from, message);
     return ResponseEntity.status(done ? 200 : 503)
         .body(
             JsonBody.object()
@@ -154,7 +154,7 @@ public final class OperationsController {
       throw HttpProblem.notFound("this balancer was started without --enable-chaos");
     }
     Changes.requireJson(request);
-    Changes.requireAudit(admission);
+    Changes.requireWritableAuditLog(admission);
     var fields = JsonBody.strings(request.body(), Set.of("action", "node"), Set.of());
     LocalNodes.Action action =
         LocalNodes.Action.parse(fields.getOrDefault("action", ""))
@@ -169,7 +169,7 @@ public final class OperationsController {
       throw HttpProblem.conflict(String.valueOf(e.getMessage()));
     }
     admission.audit().logAdminAction(request.caller(), action.text() + " " + node, message);
-    operator.watch().report(Kind.CHAOS, Severity.WARN, null, node, message);
+    operator.watch().publishEvent(Kind.CHAOS, Severity.WARN, null, node, message);
     return JsonBody.object().put("node", node).put("action", action.text()).put("message", message);
   }
 }

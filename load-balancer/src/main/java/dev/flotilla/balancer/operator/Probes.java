@@ -45,10 +45,10 @@ public record Probes(
 
   public List<Route> routes() {
     return List.of(
-        Route.page("/livez", _ -> WebResponse.json(200, JsonBody.object().put("live", true)))
-            .withLevel(Privilege.ANYONE),
-        Route.page("/reachz", this::reachability).withLevel(Privilege.ANYONE),
-        Route.page("/readyz", this::readiness).withLevel(Privilege.ANYONE));
+        Route.operatorGet("/livez", _ -> WebResponse.json(200, JsonBody.object().put("live", true)))
+            .withPrivilege(Privilege.ANYONE),
+        Route.operatorGet("/reachz", this::reachability).withPrivilege(Privilege.ANYONE),
+        Route.operatorGet("/readyz", this::readiness).withPrivilege(Privilege.ANYONE));
   }
 
   /**
@@ -82,7 +82,7 @@ public record Probes(
     SlotTable slots = service.slots();
     for (GroupView group : service.groups()) {
       if (group.kind() == GroupKind.MVCC && !group.isMeta()) {
-        reads.put(group, service.execute(new KvRequest.Probe(group.id()), READINESS));
+        reads.put(group, service.execute(new KvRequest.WriteProbe(group.id()), READINESS));
       } else if (slots.slotCount(group.id()) > 0) {
         KvRequest get =
             KvRequest.Read.ofValue(

@@ -76,7 +76,7 @@ public final class StatusController {
     }
     // The findings (diagnosed problems) also cover Redis commands that were recently rejected for
     // exceeding a limit.
-    var refusals = operator.load().refusals(request.permit().permissions());
+    var refusals = operator.load().limitRefusals(request.permit().permissions());
     json.set("findings", DashboardJson.findings(cluster.withRefusals(refusals).diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {

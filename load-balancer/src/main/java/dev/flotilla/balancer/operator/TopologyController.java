@@ -268,7 +268,7 @@ public final class TopologyController {
     if (report.valueBytes() > admission.maxValueBytes()) {
       admission.updateValueLimit(report.valueBytes());
     }
-    return admission.limits().followsCluster()
+    return admission.limits().usesClusterValueLimit()
         ? report
         : report.withFileValueBytes(admission.maxValueBytes());
   }
@@ -313,7 +313,7 @@ public final class TopologyController {
     if (options.dryRun()) {
       return Changes.await(change.apply(options));
     }
-    Changes.requireAudit(admission);
+    Changes.requireWritableAuditLog(admission);
     String auditText = text + (options.force() ? " --force" : "");
     R result;
     try {
@@ -324,7 +324,9 @@ public final class TopologyController {
     }
     admission.audit().logAdminAction(request.caller(), auditText, summary.apply(result));
     if (changed.test(result)) {
-      operator.watch().report(Kind.TOPOLOGY, Severity.INFO, null, null, summary.apply(result));
+      operator
+          .watch()
+          .publishEvent(Kind.TOPOLOGY, Severity.INFO, null, null, summary.apply(result));
     }
     return result;
   }

@@ -1,14 +1,14 @@
 package dev.flotilla.balancer.redis;
 
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.session.SessionPeer;
+import dev.flotilla.redis.session.SessionConnection;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis client connection, as seen by its event loop and by commands such as CLIENT. All methods
  * must be called on that event loop.
  */
-interface ClientConnection extends SessionPeer {
+interface ClientConnection extends SessionConnection {
   RedisClient client();
 
   /** Writes pending replies, and submits the commands that were waiting for them. */

@@ -146,12 +146,13 @@ final class ClientIdentity {
   }
 
   boolean hasPrivilege(Privilege privilege) {
-    return !(lacksCertificate && rules().isOpen()) && permit().permissions().includes(privilege);
+    return !(lacksCertificate && rules().isAuthDisabled())
+        && permit().permissions().includes(privilege);
   }
 
   /** The error for a command of an unauthenticated connection. */
   Reply authError() {
-    return rules().isOpen() ? NO_CERTIFICATE : NO_AUTH;
+    return rules().isAuthDisabled() ? NO_CERTIFICATE : NO_AUTH;
   }
 
   /** Whether the connection is unauthenticated, and a token would be enough. */
@@ -161,7 +162,7 @@ final class ClientIdentity {
 
   private @Nullable Principal principal(AccessRules rules) {
     Principal owner = token;
-    return owner == null || rules.isOpen() ? certificate : owner;
+    return owner == null || rules.isAuthDisabled() ? certificate : owner;
   }
 
   /**
@@ -178,7 +179,7 @@ final class ClientIdentity {
    * Returns a test of whether this user may see the size of a key range. Any thread may use the
    * result.
    */
-  Predicate<KeyInterval> visibleSizes() {
+  Predicate<KeyInterval> sizeVisibilityFilter() {
     return hasPrivilege(Privilege.OBSERVE) ? _ -> true : keyPermissions()::mayRead;
   }
 
@@ -204,7 +205,7 @@ final class ClientIdentity {
    * fetched, or null if there is no need to wait.
    */
   @Nullable CompletableFuture<Void> awaitJwtKeys(ByteString password) {
-    return admission.access().awaitKeys(bearer(password));
+    return admission.access().awaitJwtKeys(bearer(password));
   }
 
   /**
@@ -215,7 +216,7 @@ final class ClientIdentity {
    */
   Reply logIn(@Nullable String user, ByteString password) {
     AccessRules rules = rules();
-    if (rules.isOpen() && lacksCertificate) {
+    if (rules.isAuthDisabled() && lacksCertificate) {
       return authError();
     }
     boolean anyOwner = user == null || user.equals(DEFAULT_USER);
@@ -230,7 +231,7 @@ final class ClientIdentity {
       token = owner.get();
       return Reply.OK;
     }
-    if (rules.isOpen() && anyOwner) {
+    if (rules.isAuthDisabled() && anyOwner) {
       return user == null ? NO_PASSWORD : Reply.OK; // like Redis without a password
     }
     admission.audit().logFailedLogin(permit().caller(), "unknown token");

@@ -62,7 +62,7 @@ final class CommandIntake {
    * This connection's position in the loop's wait queue, or 0 if it has none. The position is kept
    * for a whole command or MULTI.
    */
-  private long ticket;
+  private long queuePosition;
 
   /** Whether the next command is the retry of a read whose reply was dropped for lack of memory. */
   private boolean retriesRead;
@@ -93,7 +93,7 @@ final class CommandIntake {
     int before = client.session.pendingCount();
     boolean hasCapacity = true;
     while (hasCapacity && !reader.isEmpty() && maySubmitMore()) {
-      hasCapacity = step(isNextInLine, now);
+      hasCapacity = processNext(isNextInLine, now);
     }
     setWaiting(!hasCapacity, now);
     return client.session.pendingCount() > before;
@@ -147,7 +147,7 @@ final class CommandIntake {
   }
 
   /** Decodes or submits the next command. Returns false if the connection must wait. */
-  private boolean step(boolean isNextInLine, long now) {
+  private boolean processNext(boolean isNextInLine, long now) {
     if (clients.isStarting()) {
       return false;
     }
@@ -210,7 +210,7 @@ final class CommandIntake {
       return awaitMemory(now);
     }
     // The size limits are kept with the overflow memory, the pool from which loans are made.
-    InputLimits limits = clients.overflow().inputLimits;
+    InputLimits limits = clients.memoryLimits().inputLimits;
     if (command != null
         && decoded.arguments().size() > limits.maxKeys()
         && command.spec.keys(decoded.arguments()).size() > limits.maxKeys()) {
@@ -229,10 +229,10 @@ final class CommandIntake {
     reader.consume();
     retriesRead = false;
     setWaiting(false, now);
-    ticket = client.session.queuedInMulti() < 0 ? 0 : ticket;
+    queuePosition = client.session.queuedInMulti() < 0 ? 0 : queuePosition;
 
     // The memory of the queued MULTI and the watched keys is now charged to EXEC.
-    boolean isExec = command != null && command.spec.action() == SessionAction.EXEC;
+    boolean isExec = command != null && command.spec.sessionHandling() == SessionAction.EXEC;
     long bytes = decoded.heapBytes() + (isExec ? client.session.retainedBytes() : 0);
     ReceivedCommand received =
         new ReceivedCommand(client, command, decoded.arguments(), bytes, now);
@@ -240,7 +240,7 @@ final class CommandIntake {
     client.lastCommand = received.spec;
     client.lastActiveNanos = now;
     client.session.submit(received);
-    boolean publishes = command != null && command.spec.action() == SessionAction.PUBLISH;
+    boolean publishes = command != null && command.spec.sessionHandling() == SessionAction.PUBLISH;
     if (publishes && !delayedPublish && clients.loops().size() > 1) {
       // Delays the PUBLISH until the other loops have read their sockets, because redis-py
       // publishes without waiting for the confirmation of another connection's SUBSCRIBE.
@@ -258,7 +258,7 @@ final class CommandIntake {
   private boolean awaitsValueLimit(CommandSpec command, List<ByteString> args) {
     AdmissionControl admission = clients.host().admission();
     return !admission.knowsValueLimit()
-        && (command.mayWrite() || command.action() == SessionAction.PUBLISH)
+        && (command.mayWrite() || command.sessionHandling() == SessionAction.PUBLISH)
         && (clients.isWithinStartupGrace()
             || args.stream().mapToLong(ByteString::size).sum()
                 > admission.conservativeMaxValueBytes());
@@ -271,7 +271,7 @@ final class CommandIntake {
   private boolean countsAsOperation(CommandSpec command) {
     return command.needsCluster()
         && !connection.isBlocked()
-        && (!client.session.isRefusing() || command.action().changesSubscriptions());
+        && (!client.session.isRefusing() || command.sessionHandling().changesSubscriptions());
   }
 
   private boolean hasMemory(boolean isNextInLine) {
@@ -306,7 +306,8 @@ final class CommandIntake {
   private boolean closeForLackOfRules(long now) {
     PortCommand command = nextCommand();
     if (command == null
-        || (command.local == null && !command.spec.action().changesSubscriptions())) {
+        || (command.localHandler == null
+            && !command.spec.sessionHandling().changesSubscriptions())) {
       connection.fail(RULES_NOT_LOADED, CloseReason.ACCESS_RULES_NOT_LOADED);
     } else if (hasTimedOutWhileIdle(now)) {
       connection.drainAndClose(CloseReason.ACCESS_RULES_NOT_LOADED);
@@ -322,7 +323,7 @@ final class CommandIntake {
       return false;
     }
     PortCommand command = nextCommand();
-    if (command != null && command.spec.action().changesSubscriptions()) {
+    if (command != null && command.spec.sessionHandling().changesSubscriptions()) {
       connection.drainAndClose(
           CloseReason.NO_CAPACITY); // clients do not resubscribe after an error
     } else if (!mayChangeConnection(command) && reader.dropCommand()) {
@@ -360,8 +361,8 @@ final class CommandIntake {
       awaitsCapacity = waits;
       waitingSinceNanos = now;
       progressNanos = now;
-      ticket = waits && ticket == 0 ? client.loop.nextTicket() : ticket;
-      client.loop.setWaiting(ticket, connection, waits);
+      queuePosition = waits && queuePosition == 0 ? client.loop.nextTicket() : queuePosition;
+      client.loop.setWaiting(queuePosition, connection, waits);
     }
   }
 }

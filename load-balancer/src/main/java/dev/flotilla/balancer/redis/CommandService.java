@@ -35,7 +35,7 @@ final class CommandService {
   private final CommandTable table;
   private final RedisEngine engine;
   private final CommandMonitors monitors = new CommandMonitors(InstantSource.system());
-  private final Map<ConnectionLoop, SessionContext> sessions = new IdentityHashMap<>();
+  private final Map<ConnectionLoop, SessionContext> sessionContexts = new IdentityHashMap<>();
   private final Map<CommandSpec, PortCommand> commands = new IdentityHashMap<>();
 
   CommandService(RedisHost host, RedisClients clients, Workers workers, int port) {
@@ -67,9 +67,9 @@ final class CommandService {
                 clients::redisRelease),
             host.admission()::conservativeMaxValueBytes,
             // The limits for commands, scripts and MULTIs that exceed an ordinary transaction.
-            clients.overflow().largeJobs.withRemainingQuota(host.quotas()::remainingBytes),
+            clients.memoryLimits().largeJobs.withRemainingQuota(host.quotas()::remainingBytes),
             clients.metrics());
-    clients.loops().forEach(loop -> sessions.put(loop, engine.attach(loop, loop.cache)));
+    clients.loops().forEach(loop -> sessionContexts.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);
   }
 
@@ -78,7 +78,8 @@ final class CommandService {
     host = main.host;
     engine = main.engine;
     table = build(local);
-    main.sessions.forEach((loop, context) -> sessions.put(loop, context.withTable(table)));
+    main.sessionContexts.forEach(
+        (loop, context) -> sessionContexts.put(loop, context.withTable(table)));
   }
 
   private CommandTable build(LocalCommands local) {
@@ -98,7 +99,7 @@ final class CommandService {
    */
   void runPeriodicTasks() {
     engine.notifications().refresh();
-    engine.reclaimFields();
+    engine.removeExpiredHashFields();
     engine.subscriberCounter().publishCounts(host.load().hasOtherBalancers());
   }
 
@@ -106,8 +107,8 @@ final class CommandService {
     return engine;
   }
 
-  SessionContext sessionsOn(ConnectionLoop loop) {
-    return Objects.requireNonNull(sessions.get(loop));
+  SessionContext sessionContextOf(ConnectionLoop loop) {
+    return Objects.requireNonNull(sessionContexts.get(loop));
   }
 
   /** Looks up the command for these arguments, or returns null if it is unknown. */
@@ -147,7 +148,7 @@ final class CommandService {
     if (!host.hasFeatureLevel(spec.level())) {
       return host.featureLevelError(spec.level());
     }
-    if (!command.isOperation) {
+    if (!command.isDataOperation) {
       return null;
     }
     int database = client.session.database();
@@ -159,7 +160,7 @@ final class CommandService {
 
   CompletableFuture<Reply> runLocal(RedisClient client, CommandSpec spec, List<ByteString> args) {
     try {
-      return Objects.requireNonNull(get(spec).local)
+      return Objects.requireNonNull(get(spec).localHandler)
           .run(client, args)
           .exceptionally(failure -> error(Objects.requireNonNullElse(failure.getCause(), failure)));
     } catch (RuntimeException e) {

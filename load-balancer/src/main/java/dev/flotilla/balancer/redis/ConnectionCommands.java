@@ -8,7 +8,7 @@ import static dev.flotilla.redis.command.CommandFlag.NO_AUTH;
 import static dev.flotilla.redis.command.CommandFlag.RUNS_IN_MULTI;
 import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
-import static dev.flotilla.redis.command.CommandTrait.NO_CLUSTER;
+import static dev.flotilla.redis.command.CommandTrait.RUNS_LOCALLY;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -44,7 +44,7 @@ final class ConnectionCommands {
   static void register(LocalCommands local) {
     CommandTable.Builder table = local.table().group(CommandGroup.CONNECTION);
     // PING, ECHO and TIME are registered as ordinary data commands, so that scripts can call them.
-    // NO_CLUSTER marks a command that the balancer answers without contacting the cluster.
+    // RUNS_LOCALLY marks a command that the balancer answers without contacting the cluster.
     table.add(
         "PING [message]",
         -1,
@@ -52,7 +52,7 @@ final class ConnectionCommands {
         "Returns PONG, or the message.",
         (_, args) -> ping(args),
         FAST,
-        NO_CLUSTER,
+        RUNS_LOCALLY,
         SessionAction.PING);
     table.add(
         "ECHO message",
@@ -63,7 +63,7 @@ final class ConnectionCommands {
         LOADING,
         STALE,
         FAST,
-        NO_CLUSTER);
+        RUNS_LOCALLY);
     registerHandshake(local);
     // The key statistics of valkey-cli, such as --bigkeys, begin with READONLY.
     local.add(

@@ -24,10 +24,10 @@ final class ConnectionMemory {
   private final ConnectionQuota quota;
   private final OverflowMemory overflow;
   private final CommandReader reader;
-  private final MemoryLoans.Loan smallInput;
-  private final MemoryLoans.Loan largeInput;
-  private final MemoryLoans.Loan largeReply;
-  private final MemoryLoans.Loan readRetry;
+  private final MemoryLoans.Loan smallInputLoan;
+  private final MemoryLoans.Loan largeInputLoan;
+  private final MemoryLoans.Loan largeReplyLoan;
+  private final MemoryLoans.Loan readRetryLoan;
   private long overdraftBytes;
   private long receivedAtLastCheck;
 
@@ -37,10 +37,10 @@ final class ConnectionMemory {
     this.quota = quota;
     this.overflow = overflow;
     this.reader = reader;
-    this.smallInput = overflow.smallInputs.newLoan();
-    this.largeInput = overflow.largeInput.newLoan();
-    this.largeReply = overflow.largeReply.newLoan();
-    this.readRetry = overflow.readRetry.newLoan();
+    this.smallInputLoan = overflow.smallInputs.newLoan();
+    this.largeInputLoan = overflow.largeInput.newLoan();
+    this.largeReplyLoan = overflow.largeReply.newLoan();
+    this.readRetryLoan = overflow.readRetry.newLoan();
   }
 
   long usedBytes() {
@@ -59,7 +59,7 @@ final class ConnectionMemory {
   }
 
   private long bytesWithoutLoan() {
-    return usedBytes() - smallInput.bytes() - largeInput.bytes() - largeReply.bytes();
+    return usedBytes() - smallInputLoan.bytes() - largeInputLoan.bytes() - largeReplyLoan.bytes();
   }
 
   private boolean hasLargeInput() {
@@ -96,21 +96,21 @@ final class ConnectionMemory {
     if (!needsLoan()) {
       return false;
     }
-    if (largeInput.isHeld()) {
+    if (largeInputLoan.isHeld()) {
       return !isLargeInputPaused();
     }
-    MemoryLoans.Loan loan = hasLargeInput() ? largeInput : smallInput;
+    MemoryLoans.Loan loan = hasLargeInput() ? largeInputLoan : smallInputLoan;
     return loan.isHeld() || (isNextInLine && loan.tryAcquire());
   }
 
   /** Returns whether a read whose reply was dropped for lack of memory may be retried now. */
   boolean mayRetryRead(boolean isNextInLine) {
-    return (readRetry.isHeld() || (isNextInLine && readRetry.tryAcquire()))
+    return (readRetryLoan.isHeld() || (isNextInLine && readRetryLoan.tryAcquire()))
         && overflow.largeReply.lentBytes() == 0;
   }
 
   void endReadRetry() {
-    readRetry.release();
+    readRetryLoan.release();
   }
 
   /**
@@ -125,13 +125,14 @@ final class ConnectionMemory {
     }
     long lent = overflow.largeReply.lentBytes();
     boolean isNextInLine =
-        lent == largeReply.bytes() && (readRetry.isHeld() || overflow.readRetry.isAvailable());
+        lent == largeReplyLoan.bytes()
+            && (readRetryLoan.isHeld() || overflow.readRetry.isAvailable());
     if ((isRetryable && !isNextInLine)
         || lent + bytes > overflow.maxReplyBytes()
-        || !largeReply.tryAcquire()) {
+        || !largeReplyLoan.tryAcquire()) {
       return false;
     }
-    largeReply.resize(largeReply.bytes() + bytes);
+    largeReplyLoan.resize(largeReplyLoan.bytes() + bytes);
     return true;
   }
 
@@ -161,40 +162,40 @@ final class ConnectionMemory {
   void reportProgress() {
     boolean isBusy = !client.connection.isIdle() && !client.connection.isBlocked();
     if (isBusy || reader.receivedBytes() != receivedAtLastCheck) {
-      largeInput.recordProgress();
-      largeReply.recordProgress();
-      readRetry.recordProgress();
+      largeInputLoan.recordProgress();
+      largeReplyLoan.recordProgress();
+      readRetryLoan.recordProgress();
     }
     receivedAtLastCheck = reader.receivedBytes();
-    if (smallInput.isHeld() || largeInput.isHeld()) {
+    if (smallInputLoan.isHeld() || largeInputLoan.isHeld()) {
       updateReservation(); // an idle connection returns its loan once a reservation is possible
     }
   }
 
   boolean isOverdrawn() {
-    return overdraftBytes > 0 || largeReply.isHeld();
+    return overdraftBytes > 0 || largeReplyLoan.isHeld();
   }
 
   private void resizeLoans() {
     long input = inputBytes();
     if (input <= OverflowMemory.SMALL_LOAN_BYTES) {
-      largeInput.release();
+      largeInputLoan.release();
     }
-    if (input == 0 || largeInput.isHeld()) {
-      smallInput.release();
+    if (input == 0 || largeInputLoan.isHeld()) {
+      smallInputLoan.release();
     }
-    largeInput.resize(input);
-    smallInput.resize(Math.min(input, OverflowMemory.SMALL_LOAN_BYTES));
-    largeReply.resize(Math.min(largeReply.bytes(), client.connection.unreadBytes()));
-    if (largeReply.bytes() <= AdmissionControl.SMALL_BYTES) {
-      largeReply.release();
+    largeInputLoan.resize(input);
+    smallInputLoan.resize(Math.min(input, OverflowMemory.SMALL_LOAN_BYTES));
+    largeReplyLoan.resize(Math.min(largeReplyLoan.bytes(), client.connection.unreadBytes()));
+    if (largeReplyLoan.bytes() <= AdmissionControl.SMALL_BYTES) {
+      largeReplyLoan.release();
     }
   }
 
   private void releaseLoans() {
-    smallInput.release();
-    largeInput.release();
-    largeReply.release();
+    smallInputLoan.release();
+    largeInputLoan.release();
+    largeReplyLoan.release();
   }
 
   /** Adjusts the reservation to the current use. An excess may close this or other connections. */
@@ -210,7 +211,7 @@ final class ConnectionMemory {
       }
       overdraft = Math.max(0, bytesWithoutLoan() - quota.heldBytes());
     }
-    client.session.setLargeMemoryUsage(largeInput.bytes(), largeReply.bytes());
+    client.session.setLargeMemoryUsage(largeInputLoan.bytes(), largeReplyLoan.bytes());
     if (overdraft != overdraftBytes) {
       overdraftBytes = overdraft;
       overflow.setOverdraft(this, overdraft);
@@ -229,7 +230,7 @@ final class ConnectionMemory {
   void close() {
     releaseLoans();
     client.session.setLargeMemoryUsage(0, 0);
-    readRetry.release();
+    readRetryLoan.release();
     overflow.setOverdraft(this, 0);
     quota.close();
   }

@@ -58,7 +58,7 @@ final class LocalCommands {
       String usage, int arity, String summary, AsyncHandler command, CommandTrait... traits) {
     CommandTrait[] all = Arrays.copyOf(traits, traits.length + 1, CommandTrait[].class);
     // The balancer answers a local command regardless of the cluster's load or version.
-    all[traits.length] = CommandTrait.NO_CLUSTER;
+    all[traits.length] = CommandTrait.RUNS_LOCALLY;
     table.add(usage, arity, KeyPositions.NONE, summary, null, all);
     handlers.put(table.last(), command);
   }

@@ -15,13 +15,13 @@ final class PortCommand {
   final CommandSpec spec;
 
   /** The handler of a command that the connection runs itself, or null for a data command. */
-  final LocalCommands.@Nullable AsyncHandler local;
+  final LocalCommands.@Nullable AsyncHandler localHandler;
 
   /**
    * Whether the command is rate-limited and audited. This applies to the commands of a transaction,
    * but not to EXEC itself.
    */
-  final boolean isOperation;
+  final boolean isDataOperation;
 
   /** Whether the load statistics count the command as a write; false for EXEC itself. */
   final boolean writes;
@@ -37,13 +37,13 @@ final class PortCommand {
   final LongAdder rejectedCalls = new LongAdder();
   final LongAdder totalNanos = new LongAdder();
 
-  PortCommand(CommandSpec spec, LocalCommands.@Nullable AsyncHandler local) {
+  PortCommand(CommandSpec spec, LocalCommands.@Nullable AsyncHandler localHandler) {
     this.spec = spec;
-    this.local = local;
-    this.isOperation = spec.needsCluster() && spec.action() != SessionAction.EXEC;
-    this.writes = isOperation && spec.mayWrite();
+    this.localHandler = localHandler;
+    this.isDataOperation = spec.needsCluster() && spec.sessionHandling() != SessionAction.EXEC;
+    this.writes = isDataOperation && spec.mayWrite();
     this.runsScript =
-        spec.has(CommandFlag.RUNS_SCRIPT) && spec.keyPositions() instanceof KeyPositions.Counted;
+        spec.has(CommandFlag.RUNS_SCRIPT) && spec.keyPositions() instanceof KeyPositions.Numkeys;
     this.auditName = ClientIdentity.auditName(spec.name());
   }
 

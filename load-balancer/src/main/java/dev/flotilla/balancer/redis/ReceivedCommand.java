@@ -71,7 +71,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   private Reply reply = Reply.OK;
   private long sentBytes;
   private long endNanos;
-  private long nanos;
+  private long latencyNanos;
   private boolean wasMostlyQueued;
 
   ReceivedCommand(
@@ -123,7 +123,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
       Reply sent, long bytes, long durationNanos, long nowNanos, boolean mostlyQueued) {
     reply = sent;
     sentBytes = bytes;
-    nanos = durationNanos;
+    latencyNanos = durationNanos;
     endNanos = nowNanos;
     wasMostlyQueued = mostlyQueued;
   }
@@ -256,7 +256,8 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     if (!(reply instanceof Reply.Failure failure)) {
       return OperationOutcome.OK;
     }
-    boolean isServerFault = commandOutcome().isRefusal() || failure.text().startsWith(TIMEOUT);
+    boolean isServerFault =
+        commandOutcome().isTransientFailure() || failure.text().startsWith(TIMEOUT);
     return isServerFault && !admissionRefused ? OperationOutcome.FAILED : OperationOutcome.REJECTED;
   }
 
@@ -286,7 +287,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
 
   @Override
   public long nanos() {
-    return nanos;
+    return latencyNanos;
   }
 
   @Override
@@ -294,8 +295,8 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     JobResult result = result();
     PhaseTimer timer = result == null ? null : result.timer();
     return timer != null
-        ? TimeSpent.of(timer, nanos, endNanos)
+        ? TimeSpent.of(timer, latencyNanos, endNanos)
         : TimeSpent.ofSinglePhase(
-            wasMostlyQueued ? LatencyPhase.QUEUED : LatencyPhase.READING, nanos);
+            wasMostlyQueued ? LatencyPhase.QUEUED : LatencyPhase.READING, latencyNanos);
   }
 }

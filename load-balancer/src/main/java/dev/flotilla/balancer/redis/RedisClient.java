@@ -58,7 +58,7 @@ final class RedisClient {
       ConnectionLoop loop,
       Channel channel,
       ClientIdentity identity,
-      SessionContext sessions,
+      SessionContext sessionContext,
       PortKind port) {
     this.id = id;
     this.connection = connection;
@@ -67,10 +67,10 @@ final class RedisClient {
     this.identity = identity;
     this.session =
         new RedisSession(
-            sessions, connection, identity::keyPermissions, port == PortKind.STALE_READS);
+            sessionContext, connection, identity::keyPermissions, port == PortKind.STALE_READS);
     this.port = port;
-    this.redisRelease = sessions.environment().release();
-    this.connectedNanos = sessions.environment().nanoTime();
+    this.redisRelease = sessionContext.environment().release();
+    this.connectedNanos = sessionContext.environment().nanoTime();
     this.lastActiveNanos = connectedNanos;
   }
 

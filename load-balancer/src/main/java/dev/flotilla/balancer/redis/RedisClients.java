@@ -93,7 +93,7 @@ final class RedisClients {
    * Returns the limits on the memory that connections use beyond their reservations with admission
    * control.
    */
-  OverflowMemory overflow() {
+  OverflowMemory memoryLimits() {
     return overflow;
   }
 
@@ -167,7 +167,7 @@ final class RedisClients {
     synchronized (countByAddress) {
       boolean exceedsAddressLimit =
           countByAddress.getOrDefault(address, 0) >= maxPerAddress
-              && !options.common().proxies().contains(address);
+              && !options.sharedPortOptions().proxies().contains(address);
       if (exceedsAddressLimit
           || anonymousCount + anonymous > maxConnections() / 2
           || metrics.connections.get() >= maxConnections()) {
@@ -200,7 +200,7 @@ final class RedisClients {
     }
   }
 
-  void skipIds(long count) {
+  void skipClientIds(long count) {
     lastId.addAndGet(count);
   }
 

@@ -37,7 +37,7 @@ final class RedisCommandRecorder {
 
   void onReply(ReceivedCommand received, Reply sent, long sentBytes, long nowNanos) {
     CommandOutcome outcome = received.commandOutcome();
-    boolean rejected = outcome == CommandOutcome.REJECTED || outcome.isRefusal();
+    boolean rejected = outcome == CommandOutcome.REJECTED || outcome.isTransientFailure();
     metrics.recordReply(received.command, sent, rejected, nowNanos - received.receivedNanos);
     if (OperationRecorder.ENABLED) {
       long nanos = Math.min(nowNanos - received.receivedNanos, nowNanos - resumedNanos);
@@ -58,7 +58,7 @@ final class RedisCommandRecorder {
         }
       }
     } else if (!multiKeys.isEmpty()) {
-      if (received.spec != null && received.spec.action() == SessionAction.EXEC) {
+      if (received.spec != null && received.spec.sessionHandling() == SessionAction.EXEC) {
         received.setMultiKeys(multiKeys.stream().distinct().toList());
       }
       multiKeys.clear();

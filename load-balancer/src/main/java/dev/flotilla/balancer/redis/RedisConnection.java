@@ -121,7 +121,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     this.clients = clients;
     this.service = service;
     this.quota = new ConnectionQuota(admission, RedisClients.hostOf(channel));
-    this.reader = new CommandReader(clients.overflow().inputLimits);
+    this.reader = new CommandReader(clients.memoryLimits().inputLimits);
     this.writer = new ReplyWriter(channel, clients, this::scheduleProcessing);
     this.refusedPipeline =
         new RefusedPipeline(channel.eventLoop(), reader, this::scheduleProcessing);
@@ -132,9 +132,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     this.graceSinceNanos = now();
     this.recorder = new RedisCommandRecorder(admission.recorder(), clients.metrics(), now());
     ClientIdentity identity = new ClientIdentity(admission, quota, tls, clients.isAnonymous(port));
-    SessionContext sessions = service.sessionsOn(loop);
+    SessionContext sessions = service.sessionContextOf(loop);
     this.client = new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, port);
-    this.memory = new ConnectionMemory(client, quota, clients.overflow(), reader);
+    this.memory = new ConnectionMemory(client, quota, clients.memoryLimits(), reader);
     this.intake = new CommandIntake(client, clients, service, quota, memory, reader);
     loop.add(this);
   }
@@ -186,7 +186,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     reader.add(bytes);
     if (input == Input.NOT_STARTED) {
       input = Input.RECEIVING;
-      if (TlsDetector.isPlainText(channel)) {
+      if (TlsDetector.isPlainTextOnTlsPort(channel)) {
         fail(Reply.error("ERR this port speaks TLS"), CloseReason.NO_TLS);
         return;
       }
@@ -301,7 +301,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
 
   @Override
   public boolean isLocal(CommandSpec spec) {
-    return service.get(spec).local != null;
+    return service.get(spec).localHandler != null;
   }
 
   @Override
@@ -358,7 +358,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       return;
     }
     Reply sent = isDropped ? refuseReply() : reply;
-    if (oldest.commandOutcome().isRefusal()) {
+    if (oldest.commandOutcome().isTransientFailure()) {
       refusedPipeline.begin();
     }
     recorder.onReply(oldest, sent, bytes, now);
@@ -374,7 +374,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   private boolean tryKeepReply(ReceivedCommand answered, long bytes) {
-    long maxBytes = clients.overflow().maxReplyBytes();
+    long maxBytes = clients.memoryLimits().maxReplyBytes();
     if (bytes > maxBytes) {
       Reply.Failure error = ReplyWriter.tooLarge(maxBytes); // already queued by the writer
       intake.reportLimit(RedisLimit.MEMORY, answered.command, answered.arguments, error);
@@ -501,12 +501,13 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     if (intake.waitsForLoan(now)) {
       writer.extendDeadline(now); // the client may be stuck writing while we wait for memory
     }
-    boolean costly =
+    boolean holdsMemory =
         intake.awaitsCapacity()
             || memory.isOverdrawn()
             || writer.heapBytes() > CommandIntake.WINDOW_BYTES;
-    if (writer.stalledNanos(now) > (costly ? SHORT_UNREAD_NANOS : UNREAD_NANOS)) {
-      CloseReason reason = costly ? CloseReason.LARGE_REPLIES_UNREAD : CloseReason.REPLIES_UNREAD;
+    if (writer.stalledNanos(now) > (holdsMemory ? SHORT_UNREAD_NANOS : UNREAD_NANOS)) {
+      CloseReason reason =
+          holdsMemory ? CloseReason.LARGE_REPLIES_UNREAD : CloseReason.REPLIES_UNREAD;
       if (state == State.OPEN && !reader.isBetweenCommands()) {
         // The client may be stuck writing. Discarding its input gives it one more chance to read.
         writer.extendDeadline(now);

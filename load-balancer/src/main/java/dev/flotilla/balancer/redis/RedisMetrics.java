@@ -85,9 +85,9 @@ final class RedisMetrics implements EngineEvents {
   /** Counts the batches that a Raft group rejected, and that were retried in smaller pieces. */
   private final Counter splits;
 
-  private final Map<RedisLimit, Counter> exceeded = new EnumMap<>(RedisLimit.class);
-  private final Timer largeSucceeded;
-  private final Timer largeFailed;
+  private final Map<RedisLimit, Counter> exceededLimits = new EnumMap<>(RedisLimit.class);
+  private final Timer succeededLargeTransactions;
+  private final Timer failedLargeTransactions;
 
   private final QuotaWatch quotas;
   private final ClusterLoad load;
@@ -132,12 +132,12 @@ final class RedisMetrics implements EngineEvents {
     // Every series starts at 0, because PromQL's increase() would otherwise miss the first
     // rejection.
     for (RedisLimit limit : RedisLimit.values()) {
-      exceeded.put(
+      exceededLimits.put(
           limit,
           counter("limit_exceeded", "Redis commands that a limit refused.", "limit", label(limit)));
     }
-    largeSucceeded = largeTransactions("ok");
-    largeFailed = largeTransactions("error");
+    succeededLargeTransactions = largeTransactions("ok");
+    failedLargeTransactions = largeTransactions("error");
   }
 
   private static String label(Enum<?> value) {
@@ -229,13 +229,14 @@ final class RedisMetrics implements EngineEvents {
 
   @Override
   public void limitExceeded(RedisLimit limit, String command, ByteString key, String error) {
-    Objects.requireNonNull(exceeded.get(limit)).increment();
+    Objects.requireNonNull(exceededLimits.get(limit)).increment();
     load.limitExceeded(label(limit), command, key, error);
   }
 
   @Override
   public void largeTransactionEnded(boolean succeeded, long nanos) {
-    (succeeded ? largeSucceeded : largeFailed).record(nanos, TimeUnit.NANOSECONDS);
+    (succeeded ? succeededLargeTransactions : failedLargeTransactions)
+        .record(nanos, TimeUnit.NANOSECONDS);
   }
 
   @Override

@@ -29,21 +29,21 @@ public record RedisOptions(
   public static final int DEFAULT_CONNECTIONS = 10_000;
 
   /** The maximum age of a stale read within a data centre. */
-  public static final long STALE_MILLIS = staleMillis(0);
+  public static final long STALE_MILLIS = maxStalenessMillis(0);
 
-  public static final String STALE_READS = "reads may be " + STALE_MILLIS + " ms old";
+  public static final String STALE_READS_NOTICE = "reads may be " + STALE_MILLIS + " ms old";
 
   /**
    * Returns the maximum age of a stale read from the balancer's cache, given the round trip to the
    * farthest node. Roll calls (quorum checks that confirm the leader and return the invalidated
    * keys) keep that cache current.
    */
-  public static long staleMillis(long roundTripNanos) {
+  public static long maxStalenessMillis(long roundTripNanos) {
     return Math.ceilDiv(RollCalls.staleBoundNanos(roundTripNanos), 1_000_000);
   }
 
   /** Returns the options of an enabled port, for the settings that all ports share. */
-  HttpOptions common() {
+  HttpOptions sharedPortOptions() {
     return listen != null ? listen : Objects.requireNonNull(stale);
   }
 }

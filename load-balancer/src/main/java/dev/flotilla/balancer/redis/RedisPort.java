@@ -74,7 +74,7 @@ public final class RedisPort implements AutoCloseable {
   private final @Nullable SslContext tls;
   private final WorkerThreads workers = WorkerThreads.start();
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
-  private final PeriodicTask checks = Tasks.PROCESS.named("redis-connections");
+  private final PeriodicTask timeoutCheckTask = Tasks.PROCESS.named("redis-connections");
   private final List<Channel> listeners = new CopyOnWriteArrayList<>();
 
   private final ScheduledFuture<?> checkSchedule;
@@ -110,7 +110,7 @@ public final class RedisPort implements AutoCloseable {
     this.clients =
         new RedisClients(
             options, host, loops, new RedisMetrics(registry, host.quotas(), host.load()));
-    Credentials credentials = options.common().credentials();
+    Credentials credentials = options.sharedPortOptions().credentials();
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
     try {
       if (options.listen() != null) {
@@ -133,7 +133,7 @@ public final class RedisPort implements AutoCloseable {
     long intervalNanos = CHECK_INTERVAL.toNanos();
     this.checkSchedule =
         loop.scheduleWithFixedDelay(
-            () -> checks.start(this::startCheck),
+            () -> timeoutCheckTask.start(this::startCheck),
             intervalNanos,
             intervalNanos,
             TimeUnit.NANOSECONDS);
@@ -152,7 +152,7 @@ public final class RedisPort implements AutoCloseable {
     RedisPort port = new RedisPort(options, host, loops, registry);
     if (options.sentinel() != null) {
       // A standby balancer gets its first clients in a failover, when they should not wait.
-      var _ = CompletableFuture.supplyAsync(port::load, port.loop).join().join();
+      var _ = CompletableFuture.supplyAsync(port::loadCommandService, port.loop).join().join();
     }
     return port;
   }
@@ -204,7 +204,7 @@ public final class RedisPort implements AutoCloseable {
       }
       context.channel().config().setAutoRead(false);
       var _ =
-          load()
+          loadCommandService()
               .whenCompleteAsync(
                   (loaded, failure) -> {
                     if (failure != null) {
@@ -226,7 +226,7 @@ public final class RedisPort implements AutoCloseable {
     }
   }
 
-  private CompletableFuture<CommandService> load() {
+  private CompletableFuture<CommandService> loadCommandService() {
     if (loading == null) {
       loading = CompletableFuture.supplyAsync(this::createServices, workers.shortTasks());
     }
@@ -234,7 +234,8 @@ public final class RedisPort implements AutoCloseable {
   }
 
   private CommandService createServices() {
-    int port = options.common().port() != 0 ? options.common().port() : port();
+    int port =
+        options.sharedPortOptions().port() != 0 ? options.sharedPortOptions().port() : port();
     CommandService main = new CommandService(host, clients, workers, port);
     if (membership != null) {
       sentinelService = new CommandService(main, SentinelCommands.start(clients, membership));
@@ -315,8 +316,8 @@ public final class RedisPort implements AutoCloseable {
    * balancer, as in CLIENT TRACKING REDIRECT, then causes an error instead of matching the wrong
    * connection.
    */
-  public RedisPort withRandomIds() {
-    clients.skipIds(1_000_000L * host.environment().random().nextInt(1_000));
+  public RedisPort withRandomClientIds() {
+    clients.skipClientIds(1_000_000L * host.environment().random().nextInt(1_000));
     return this;
   }
 
@@ -327,13 +328,13 @@ public final class RedisPort implements AutoCloseable {
     var _ = Network.execute(loop, clients::stop);
     channels
         .newCloseFuture()
-        .awaitUninterruptibly(options.common().drain().toNanos(), TimeUnit.NANOSECONDS);
+        .awaitUninterruptibly(options.sharedPortOptions().drain().toNanos(), TimeUnit.NANOSECONDS);
     // A connection may outlive its channel, to finish the commands of a client that has
     // disconnected.
     clients.closeAll().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     channels.close();
     checkSchedule.cancel(false);
-    checks.close();
+    timeoutCheckTask.close();
     workers.close();
   }
 }

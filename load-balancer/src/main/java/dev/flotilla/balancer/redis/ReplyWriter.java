@@ -30,7 +30,7 @@ final class ReplyWriter implements ChannelFutureListener {
 
   private boolean writing;
   private boolean discarding;
-  private long progressNanos;
+  private long lastProgressNanos;
 
   /**
    * Creates the writer for one connection.
@@ -55,7 +55,7 @@ final class ReplyWriter implements ChannelFutureListener {
     if (isEmpty()) {
       extendDeadline(nowNanos);
     }
-    long maxBytes = clients.overflow().maxReplyBytes();
+    long maxBytes = clients.memoryLimits().maxReplyBytes();
     long bytes = encoder.add(version, reply);
     if (bytes > maxBytes) {
       replaceLast(version, tooLarge(maxBytes));
@@ -126,12 +126,12 @@ final class ReplyWriter implements ChannelFutureListener {
 
   /** Returns how long the client has left its replies unread. */
   long stalledNanos(long nowNanos) {
-    return isEmpty() ? 0 : nowNanos - progressNanos;
+    return isEmpty() ? 0 : nowNanos - lastProgressNanos;
   }
 
   /** Restarts the timeout for unread replies. */
   void extendDeadline(long nowNanos) {
-    progressNanos = nowNanos;
+    lastProgressNanos = nowNanos;
   }
 
   boolean isDiscarding() {

@@ -38,7 +38,7 @@ import org.jspecify.annotations.Nullable;
  * discovery keeps working during Raft elections.
  */
 final class SentinelCommands {
-  private static final List<String> RECONFIGURATIONS =
+  private static final List<String> UNSUPPORTED_SUBCOMMANDS =
       List.of("MONITOR", "REMOVE", "SET", "RESET", "CONFIG", "FLUSHCONFIG");
 
   private final RedisClients clients;
@@ -173,7 +173,7 @@ final class SentinelCommands {
         "Moves the name to the next balancer.",
         this::failOver,
         CommandFlag.ADMIN);
-    for (String subcommandName : RECONFIGURATIONS) {
+    for (String subcommandName : UNSUPPORTED_SUBCOMMANDS) {
       local.add(
           "SENTINEL|" + subcommandName,
           -2,

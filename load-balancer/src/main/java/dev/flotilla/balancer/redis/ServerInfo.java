@@ -214,7 +214,7 @@ final class ServerInfo {
         new ClientSnapshot(
             client.session.database(),
             client.port == PortKind.STALE_READS,
-            client.identity.visibleSizes());
+            client.identity.sizeVisibilityFilter());
     List<Section> selected = select(args);
     CompletableFuture<Void> keyCountsReady =
         selected.stream().map(Section::title).anyMatch(SECTIONS_WITH_KEY_COUNTS::contains)
@@ -261,7 +261,7 @@ final class ServerInfo {
         .add("flotilla_event_loops", clients.loops().size())
         .add(
             "flotilla_stale_reads_ms",
-            client.readsStale ? RedisOptions.staleMillis(host.router().distanceNanos()) : 0);
+            client.readsStale ? RedisOptions.maxStalenessMillis(host.router().wanRttNanos()) : 0);
   }
 
   private void clients(Lines out) {
@@ -269,7 +269,7 @@ final class ServerInfo {
         .add("maxclients", clients.maxConnections())
         .add("blocked_clients", metrics.blocked.get())
         .add("tracking_clients", engine.get().trackedKeys().counts().clients())
-        .add("total_blocking_keys", engine.get().awaitedKeys());
+        .add("total_blocking_keys", engine.get().blockingKeyCount());
   }
 
   private void memory(ClientSnapshot client, Lines out) {

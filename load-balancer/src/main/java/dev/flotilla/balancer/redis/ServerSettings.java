@@ -108,7 +108,7 @@ final class ServerSettings {
         STALE,
         CommandFlag.FAST);
     // LASTSAVE and WAIT are registered as ordinary data commands, so that scripts can call them.
-    // NO_CLUSTER marks a command that the balancer answers without contacting the cluster.
+    // RUNS_LOCALLY marks a command that the balancer answers without contacting the cluster.
     local
         .table()
         .add(
@@ -135,7 +135,7 @@ final class ServerSettings {
             KeyPositions.NONE,
             "Immediately returns the minimum number of followers that have each acknowledged write.",
             (_, args) -> waitReply(args),
-            CommandTrait.NO_CLUSTER);
+            CommandTrait.RUNS_LOCALLY);
   }
 
   /**
@@ -171,7 +171,7 @@ final class ServerSettings {
 
   private String maxMemory(RedisClient client) {
     return Long.toString(
-        memory.maxMemory(client.session.database(), client.identity.visibleSizes()));
+        memory.maxMemory(client.session.database(), client.identity.sizeVisibilityFilter()));
   }
 
   /**

@@ -71,7 +71,7 @@ final class SlowLogCommands {
         "SLOWLOG|RESET",
         2,
         "Empties the slow log of all balancers.",
-        (client, _) -> change(client, "slowlog|reset", load.settings()::reset),
+        (client, _) -> change(client, "slowlog|reset", load.slowLogSettings()::reset),
         FLAGS);
   }
 
@@ -84,13 +84,13 @@ final class SlowLogCommands {
             ? DEFAULT_COUNT
             : Arguments.integer(
                 args.get(2), -1, Long.MAX_VALUE, "ERR count should be greater than or equal to -1");
-    Permissions reader = client.identity.permit().permissions();
+    Permissions permissions = client.identity.permit().permissions();
     return entriesFor(client)
         .thenApply(entries ->
             Reply.array(
                 entries.stream()
                     .limit(count < 0 ? Long.MAX_VALUE : count)
-                    .map(entry -> replyOf(entry, reader))
+                    .map(entry -> replyOf(entry, permissions))
                     .toList()));
   }
 
@@ -106,7 +106,7 @@ final class SlowLogCommands {
   }
 
   /** Formats an entry for SLOWLOG GET. Client libraries expect exactly these six fields. */
-  private static Reply replyOf(SlowEntry entry, Permissions reader) {
+  private static Reply replyOf(SlowEntry entry, Permissions permissions) {
     List<Reply> args = new ArrayList<>();
     for (String arg : entry.getCommand().toUpperCase(Locale.ROOT).split(" ", 2)) {
       args.add(Reply.bulk(arg));
@@ -117,7 +117,7 @@ final class SlowLogCommands {
     }
     for (ByteString key : entry.getKeysList()) {
       args.add(
-          KeyNames.mayRead(reader, key)
+          KeyNames.mayRead(permissions, key)
               ? Reply.bulk(stripDatabasePrefix(key))
               : Reply.bulk("(hidden)"));
     }
@@ -145,7 +145,7 @@ final class SlowLogCommands {
 
   /** Returns the slow log's settings for CONFIG GET. */
   Map<String, String> settings() {
-    SlowSettings current = load.settings().current();
+    SlowSettings current = load.slowLogSettings().current();
     return Map.of(
         SLOWER_THAN, Long.toString(current.getSlowerThanMicros()),
         MAX_LENGTH, Integer.toString(current.getMaxEntries()));
@@ -159,7 +159,7 @@ final class SlowLogCommands {
         client,
         "config|set",
         () ->
-            load.settings()
+            load.slowLogSettings()
                 .change(settings -> {
                   micros.ifPresent(settings::setSlowerThanMicros);
                   length.map(Long::intValue).ifPresent(settings::setMaxEntries);

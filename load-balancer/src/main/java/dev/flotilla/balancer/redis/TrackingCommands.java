@@ -39,7 +39,7 @@ final class TrackingCommands {
   /** The options of CLIENT TRACKING. */
   private static final class Request {
     final List<ByteString> prefixes = new ArrayList<>();
-    final Set<TrackingMode.Scope> choices = EnumSet.noneOf(TrackingMode.Scope.class);
+    final Set<TrackingMode.Scope> scopes = EnumSet.noneOf(TrackingMode.Scope.class);
     boolean noLoop;
     @Nullable Long redirect;
 
@@ -54,9 +54,9 @@ final class TrackingCommands {
           prefixes.add(ByteString.copyFrom(options.next().toByteArray()));
         } else {
           switch (options.keyword()) {
-            case "BCAST" -> choices.add(TrackingMode.Scope.BROADCAST);
-            case "OPTIN" -> choices.add(TrackingMode.Scope.OPT_IN);
-            case "OPTOUT" -> choices.add(TrackingMode.Scope.OPT_OUT);
+            case "BCAST" -> scopes.add(TrackingMode.Scope.BROADCAST);
+            case "OPTIN" -> scopes.add(TrackingMode.Scope.OPT_IN);
+            case "OPTOUT" -> scopes.add(TrackingMode.Scope.OPT_OUT);
             case "NOLOOP" -> noLoop = true;
             default -> throw Errors.syntax();
           }
@@ -70,23 +70,23 @@ final class TrackingCommands {
      * @param current the connection's current mode, or null if tracking is off
      */
     TrackingMode mode(@Nullable TrackingMode current) {
-      boolean broadcast = choices.contains(TrackingMode.Scope.BROADCAST);
+      boolean broadcast = scopes.contains(TrackingMode.Scope.BROADCAST);
       if (!broadcast && !prefixes.isEmpty()) {
         throw new CommandError("ERR PREFIX option requires BCAST mode to be enabled");
       }
       if (current != null && broadcast != (current.scope() == TrackingMode.Scope.BROADCAST)) {
         throw cannotSwitch("BCAST mode on/off");
       }
-      if (choices.size() > 1) {
+      if (scopes.size() > 1) {
         throw new CommandError(
             broadcast
                 ? "ERR OPTIN and OPTOUT are not compatible with BCAST"
                 : "ERR You can't specify both OPTIN mode and OPTOUT mode");
       }
-      TrackingMode.Scope choice = choices.stream().findAny().orElse(TrackingMode.Scope.ALL_READS);
+      TrackingMode.Scope scope = scopes.stream().findAny().orElse(TrackingMode.Scope.ALL_READS);
       if (current != null
-          && choice != current.scope()
-          && choice != TrackingMode.Scope.ALL_READS
+          && scope != current.scope()
+          && scope != TrackingMode.Scope.ALL_READS
           && current.scope() != TrackingMode.Scope.ALL_READS) {
         throw cannotSwitch("OPTIN/OPTOUT mode");
       }
@@ -97,7 +97,7 @@ final class TrackingCommands {
       if (broadcast) {
         addPrefixes(all);
       }
-      return new TrackingMode(choice, all, noLoop);
+      return new TrackingMode(scope, all, noLoop);
     }
 
     private void addPrefixes(NavigableSet<ByteString> all) {

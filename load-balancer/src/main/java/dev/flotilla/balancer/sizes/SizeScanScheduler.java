@@ -38,7 +38,7 @@ final class SizeScanScheduler {
   private final KvService service;
   private final LongSupplier nanoTime;
   private final RouterEnvironment.Timer timer;
-  private final IntSupplier floorPercent;
+  private final IntSupplier minTimePercent;
   private final BackgroundBudget budget;
 
   /**
@@ -57,17 +57,17 @@ final class SizeScanScheduler {
   /**
    * Creates a scheduler.
    *
-   * @param floorPercent supplies the minimum percentage of time that scans get under load
+   * @param minTimePercent supplies the minimum percentage of time that scans get under load
    */
   SizeScanScheduler(
       KvService service,
       LongSupplier nanoTime,
       RouterEnvironment.Timer timer,
-      IntSupplier floorPercent) {
+      IntSupplier minTimePercent) {
     this.service = service;
     this.nanoTime = nanoTime;
     this.timer = timer;
-    this.floorPercent = floorPercent;
+    this.minTimePercent = minTimePercent;
     this.budget = new BackgroundBudget(nanoTime);
   }
 
@@ -148,7 +148,7 @@ final class SizeScanScheduler {
   }
 
   private void add(QueuedScan queued, SizeStep step, KvAnswer answer) {
-    if (answer instanceof KvAnswer.Sums(int group, _, SizeSums sums)) {
+    if (answer instanceof KvAnswer.KeySizes(int group, _, SizeSums sums)) {
       queued.scan.add(step, sums);
       // Each response carries the group's counter of client requests, which measures its load.
       queued
@@ -161,12 +161,12 @@ final class SizeScanScheduler {
   }
 
   private void chargeBudget(QueuedScan queued, long nanos) {
-    double busiest =
+    double maxRequestRate =
         queued.rates.values().stream()
             .mapToDouble(rate -> rate.perSecond().orElse(0))
             .max()
             .orElse(0);
-    budget.setFloorPercent(floorPercent.getAsInt());
-    budget.spend(nanos, busiest);
+    budget.setFloorPercent(minTimePercent.getAsInt());
+    budget.spend(nanos, maxRequestRate);
   }
 }

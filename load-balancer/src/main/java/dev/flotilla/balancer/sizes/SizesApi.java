@@ -36,8 +36,8 @@ public final class SizesApi {
   private static final Logger log = LoggerFactory.getLogger(SizesApi.class);
   private static final int DEFAULT_LIMIT = 20;
   private static final int MAX_LIMIT = 1_000;
-  private static final int DEFAULT_LARGEST = 10;
-  private static final int MAX_LARGEST = 100;
+  private static final int DEFAULT_LARGEST_KEYS = 10;
+  private static final int MAX_LARGEST_KEYS = 100;
   private static final int MAX_DEPTH = 16;
   private static final long PROGRESS_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
   private static final Set<String> PARAMETERS =
@@ -81,15 +81,16 @@ public final class SizesApi {
             prefix,
             ranges,
             number(query, "depth", 1, MAX_DEPTH, 1),
-            number(query, "largest", 0, MAX_LARGEST, DEFAULT_LARGEST));
-    boolean restricted = !requested.isEmpty() && !ranges.equals(List.of(requested));
+            number(query, "largest", 0, MAX_LARGEST_KEYS, DEFAULT_LARGEST_KEYS));
+    boolean hasUnreadableKeys = !requested.isEmpty() && !ranges.equals(List.of(requested));
     SizesDocument document =
-        new SizesDocument(prefix, number(query, "limit", 1, MAX_LIMIT, DEFAULT_LIMIT), restricted);
+        new SizesDocument(
+            prefix, number(query, "limit", 1, MAX_LIMIT, DEFAULT_LIMIT), hasUnreadableKeys);
     Call call = new Call(permit, scope, document, query.flag("progress"));
     CallOptions options = new CallOptions(CallHeaders.parse(request).timeoutNanos(), null);
 
     KvAnswer.Failed refused =
-        permit.authorizeSizes(restricted && ranges.isEmpty() ? List.of(requested) : ranges);
+        permit.authorizeSizes(hasUnreadableKeys && ranges.isEmpty() ? List.of(requested) : ranges);
     if (refused != null) {
       throw calls.problem(refused);
     }

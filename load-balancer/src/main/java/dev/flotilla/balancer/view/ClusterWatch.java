@@ -54,7 +54,7 @@ public final class ClusterWatch implements AutoCloseable {
   private final LongSupplier wallMillis;
   private final Supplier<Traffic> traffic;
   private final Consumer<ClusterEvent> audit;
-  private final Feed feed = new Feed();
+  private final Feed eventFeed = new Feed();
 
   /**
    * The latest copy of the metadata group's topology records, or null until one has been received.
@@ -112,7 +112,7 @@ public final class ClusterWatch implements AutoCloseable {
    * @param placement the plan for placing replicas and leaders, or null if there are no watchers,
    *     the metadata has not been read yet, or the feature level (the cluster-wide version) is
    *     below that of release 0.3
-   * @param restarting the id of the node that a rolling restart is restarting, or 0 if there is
+   * @param restartingNode the id of the node that a rolling restart is restarting, or 0 if there is
    *     none
    */
   public record Snapshot(
@@ -120,7 +120,7 @@ public final class ClusterWatch implements AutoCloseable {
       Diagnosis diagnosis,
       Traffic traffic,
       @Nullable PlacementReport placement,
-      int restarting) {}
+      int restartingNode) {}
 
   /**
    * Sets the single listener that receives each polled view. This method must be called before
@@ -266,14 +266,14 @@ public final class ClusterWatch implements AutoCloseable {
      */
     public Optional<Update> next() throws InterruptedException {
       synchronized (ClusterWatch.this) {
-        while (isOpen() && pendingSnapshot == null && feed.lastId() <= lastEventId) {
+        while (isOpen() && pendingSnapshot == null && eventFeed.lastId() <= lastEventId) {
           ClusterWatch.this.wait();
         }
         if (!isOpen()) {
           return Optional.empty();
         }
-        Update update = new Update(pendingSnapshot, feed.after(lastEventId));
-        lastEventId = feed.lastId();
+        Update update = new Update(pendingSnapshot, eventFeed.after(lastEventId));
+        lastEventId = eventFeed.lastId();
         pendingSnapshot = null;
         return Optional.of(update);
       }
@@ -310,7 +310,7 @@ public final class ClusterWatch implements AutoCloseable {
       isFirst = watchers.isEmpty();
       watcher =
           new Watcher(
-              lastEventId > feed.lastId() ? 0 : lastEventId,
+              lastEventId > eventFeed.lastId() ? 0 : lastEventId,
               isFirst ? null : last,
               history.samples());
       watchers.add(watcher);
@@ -323,12 +323,12 @@ public final class ClusterWatch implements AutoCloseable {
   }
 
   /** Adds an event of this balancer to the feed. */
-  public void report(
+  public void publishEvent(
       Kind kind, Severity severity, @Nullable String group, @Nullable String node, String text) {
     ClusterEvent event =
         new ClusterEvent(wallMillis.getAsLong(), kind, severity, group, node, 0, text);
     synchronized (this) {
-      if (feed.add(event)) {
+      if (eventFeed.add(event)) {
         notifyAll();
       }
     }
@@ -369,16 +369,17 @@ public final class ClusterWatch implements AutoCloseable {
     Diagnosis diagnosis = cluster.diagnosis();
     ClusterState current = state;
     PlacementReport placement =
-        current != null && current.level() >= Levels.V0_3 && isWatched()
+        current != null && current.featureLevel() >= Levels.V0_3 && isWatched()
             ? PlacementReport.of(current, cluster.reports(), cluster.atMillis())
             : null;
-    int restarting =
+    int restartingNode =
         current == null ? 0 : current.restart(cluster.atMillis()).map(Restart::getNode).orElse(0);
     List<ClusterEvent> observedEvents = new ArrayList<>();
     synchronized (this) {
-      Snapshot snapshot = new Snapshot(cluster, diagnosis, traffic.get(), placement, restarting);
+      Snapshot snapshot =
+          new Snapshot(cluster, diagnosis, traffic.get(), placement, restartingNode);
       for (ClusterEvent event : cluster.events()) {
-        if (feed.add(event) && event.kind().isObservedExternally()) {
+        if (eventFeed.add(event) && event.kind().isObservedExternally()) {
           observedEvents.add(event);
         }
       }

@@ -31,7 +31,7 @@ public final class QuotaWatch implements AutoCloseable {
 
   private final GroupCalls groups;
   private final RouterEnvironment environment;
-  private final QuotaUsageCollector survey;
+  private final QuotaUsageCollector usageCollector;
   private final PeriodicTask polls;
 
   private volatile List<QuotaStatus> statuses = List.of();
@@ -39,9 +39,9 @@ public final class QuotaWatch implements AutoCloseable {
 
   // Guarded by this.
   private @Nullable MetaCopy latestMetadata;
-  private @Nullable ClusterState parsed;
+  private @Nullable ClusterState parsedState;
   private long quotasRevision;
-  private final Map<ByteString, Integer> unreported = new HashMap<>();
+  private final Map<ByteString, Integer> unreportedRejections = new HashMap<>();
   private final Map<String, Evictions> evictionsByPrefix = new HashMap<>();
   private boolean polling;
   private boolean closed;
@@ -59,12 +59,12 @@ public final class QuotaWatch implements AutoCloseable {
   public QuotaWatch(GroupCalls groups, RouterEnvironment environment) {
     this.groups = groups;
     this.environment = environment;
-    survey = new QuotaUsageCollector(groups, environment.ticker());
+    usageCollector = new QuotaUsageCollector(groups, environment.ticker());
     polls = environment.task("quota-use");
   }
 
-  public QuotaUsageCollector survey() {
-    return survey;
+  public QuotaUsageCollector usageCollector() {
+    return usageCollector;
   }
 
   /**
@@ -118,7 +118,7 @@ public final class QuotaWatch implements AutoCloseable {
       }
       quotasRevision = entry == null ? 0 : entry.revision();
       quotas = state().quotas();
-      publish();
+      updateStatuses();
       if (polling) {
         return;
       }
@@ -132,7 +132,7 @@ public final class QuotaWatch implements AutoCloseable {
    */
   public synchronized void countRefused(ByteString prefix, int writes) {
     if (quotaCovering(prefix).isPresent()) {
-      unreported.merge(prefix, writes, Integer::sum);
+      unreportedRejections.merge(prefix, writes, Integer::sum);
     }
   }
 
@@ -142,14 +142,14 @@ public final class QuotaWatch implements AutoCloseable {
    */
   private synchronized ClusterState state() {
     MetaCopy copy = Objects.requireNonNull(latestMetadata);
-    if (parsed == null || parsed.revision() != copy.revision()) {
-      parsed = ClusterState.of(copy).orElseThrow();
+    if (parsedState == null || parsedState.revision() != copy.revision()) {
+      parsedState = ClusterState.of(copy).orElseThrow();
     }
-    return parsed;
+    return parsedState;
   }
 
-  private synchronized void publish() {
-    statuses = survey.statuses(state());
+  private synchronized void updateStatuses() {
+    statuses = usageCollector.statuses(state());
     for (QuotaStatus quota : statuses) {
       Evictions current = new Evictions(quota.evictedKeys(), quota.evictedKeys());
       evictionsByPrefix.merge(quota.prefix(), current, Evictions::followedBy);
@@ -168,7 +168,7 @@ public final class QuotaWatch implements AutoCloseable {
         polls.start(() -> {
           ClusterState state = state();
           reportRefusals(state);
-          return survey.fetch(state).thenRun(this::publish);
+          return usageCollector.fetch(state).thenRun(this::updateStatuses);
         });
   }
 
@@ -180,9 +180,9 @@ public final class QuotaWatch implements AutoCloseable {
   private void reportRefusals(ClusterState state) {
     Tick.Builder tick = Tick.newBuilder();
     synchronized (this) {
-      unreported.forEach(
+      unreportedRejections.forEach(
           (prefix, writes) -> tick.addRefusedBuilder().setPrefix(prefix).setCount(writes));
-      unreported.clear();
+      unreportedRejections.clear();
     }
     if (tick.getRefusedCount() > 0) {
       ByteString command = Command.newBuilder().setTick(tick).build().toByteString();

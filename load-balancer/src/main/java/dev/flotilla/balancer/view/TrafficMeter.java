@@ -34,11 +34,11 @@ public final class TrafficMeter implements Supplier<Traffic> {
   private final LongSupplier nanoTime;
 
   // Guarded by this.
-  private final Map<Meter.Id, Double> counts = new HashMap<>();
-  private final Set<Meter.Id> seen = new HashSet<>();
+  private final Map<Meter.Id, Double> previousCounts = new HashMap<>();
+  private final Set<Meter.Id> seenCounters = new HashSet<>();
   private static final Set<String> READS = Set.of("get", "scan", "mvcc_query", "mvcc_watch");
 
-  private NavigableMap<Double, Double> buckets = new TreeMap<>();
+  private NavigableMap<Double, Double> previousBuckets = new TreeMap<>();
   private long lastNanos;
 
   public TrafficMeter(
@@ -87,8 +87,8 @@ public final class TrafficMeter implements Supplier<Traffic> {
     for (Counter retried : registry.find("flotilla_balancer_retries").counters()) {
       retries += increase(retried) / seconds;
     }
-    counts.keySet().retainAll(seen); // drops the counters of removed groups
-    seen.clear();
+    previousCounts.keySet().retainAll(seenCounters); // drops the counters of removed groups
+    seenCounters.clear();
     return new Traffic(
         perOp, byGroup, failed, retries, inFlight.getAsInt(), latency(), clientLoad.get());
   }
@@ -100,8 +100,8 @@ public final class TrafficMeter implements Supplier<Traffic> {
 
   private double increase(Counter counter) {
     double count = counter.count();
-    seen.add(counter.getId());
-    Double before = counts.put(counter.getId(), count);
+    seenCounters.add(counter.getId());
+    Double before = previousCounts.put(counter.getId(), count);
     return before == null ? count : count - before;
   }
 
@@ -114,8 +114,9 @@ public final class TrafficMeter implements Supplier<Traffic> {
       current.merge(Double.POSITIVE_INFINITY, (double) timer.count(), Double::sum);
     }
     NavigableMap<Double, Double> deltas = new TreeMap<>();
-    current.forEach((bound, count) -> deltas.put(bound, count - buckets.getOrDefault(bound, 0.0)));
-    buckets = current;
+    current.forEach(
+        (bound, count) -> deltas.put(bound, count - previousBuckets.getOrDefault(bound, 0.0)));
+    previousBuckets = current;
     return deltas.isEmpty() || deltas.lastEntry().getValue() < 1 ? null : Latency.of(deltas);
   }
 }

@@ -80,7 +80,9 @@ public final class KeyFeeds implements AutoCloseable {
     return new Feeds.Subscription() {
       @Override
       public long next() {
-        return watcher.isLive() ? Math.max(watcher.next(), feed.nextRevision()) : watcher.next();
+        return watcher.isCaughtUp()
+            ? Math.max(watcher.nextRevision(), feed.nextRevision())
+            : watcher.nextRevision();
       }
 
       @Override

@@ -37,13 +37,15 @@ public abstract class Watcher {
     this.next = next;
   }
 
-  /** The first undelivered revision. Not updated while the watcher is {@linkplain #isLive live}. */
-  public final long next() {
+  /**
+   * The first undelivered revision. Not updated while the watcher is {@linkplain #isCaughtUp live}.
+   */
+  public final long nextRevision() {
     return next;
   }
 
   /** Whether this watcher has caught up with the feed. */
-  public final boolean isLive() {
+  public final boolean isCaughtUp() {
     return state == State.LIVE;
   }
 

@@ -104,8 +104,8 @@ final class AccessTable {
     rules.addAll(FIXED_RULES);
   }
 
-  private static Rule rule(String method, String path, Privilege level, int maxBodyBytes) {
-    return new Rule(method, pattern(path), level, false, maxBodyBytes);
+  private static Rule rule(String method, String path, Privilege privilege, int maxBodyBytes) {
+    return new Rule(method, pattern(path), privilege, false, maxBodyBytes);
   }
 
   private static PathPattern pattern(String path) {

@@ -53,24 +53,28 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     this.services = services;
     this.blockingExecutor = blockingExecutor;
     this.calls = new KvCalls(services.service(), services.admission());
-    OperatorServices operator = services.operator();
-    KeyFeeds feeds = services.feeds();
-    List<Route> all = new ArrayList<>(BalancerApi.routes(calls, feeds));
+    OperatorServices operatorServices = services.operator();
+    KeyFeeds changeFeeds = services.feeds();
+    List<Route> all = new ArrayList<>(BalancerApi.routes(calls, changeFeeds));
     // An exchange is a batch of protobuf calls from the Java client.
     all.add(
-        new ExchangeApi(services.service(), feeds.service(), calls.newScanner(), feeds).route());
+        new ExchangeApi(services.service(), changeFeeds.service(), calls.newScanner(), changeFeeds)
+            .route());
     // Totals key sizes by prefix, within the share of time that background work may use.
-    all.add(new SizesApi(calls, operator.watch()::backgroundPercent).route());
+    all.add(new SizesApi(calls, operatorServices.watch()::backgroundPercent).route());
     // Appends numbered records.
     all.add(new RecordApi(calls).route());
-    NodeReachability nodes = new NodeReachability(operator.admin(), services.service()::layout);
+    NodeReachability nodeReachability =
+        new NodeReachability(operatorServices.admin(), services.service()::layout);
     all.addAll(
         new Probes(
                 services.service(),
                 services.admission().access(),
-                operator.watch(),
-                nodes,
-                () -> operator.membership() == null || operator.membership().reachesMajority())
+                operatorServices.watch(),
+                nodeReachability,
+                () ->
+                    operatorServices.membership() == null
+                        || operatorServices.membership().reachesMajority())
             .routes());
     this.routes = new Routes(all);
     this.directRoutes = new Routes(all.stream().filter(BalancerWeb::isDirect).toList());

@@ -264,7 +264,7 @@ final class AccessTableTest {
       API.operator
           .services()
           .watch()
-          .report(Kind.STEP_DOWN, Severity.INFO, "g1", "n1", "after the revocation");
+          .publishEvent(Kind.STEP_DOWN, Severity.INFO, "g1", "n1", "after the revocation");
       assertThat(in.lines()).noneMatch(line -> line.contains("after the revocation"));
     } finally {
       ACCESS.set(TestAccess.table());

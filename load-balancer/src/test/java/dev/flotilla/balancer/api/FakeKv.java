@@ -187,10 +187,10 @@ final class FakeKv implements KvService {
                 1_000);
       }
       case KvRequest.Scan scan -> scan(scan);
-      case KvRequest.Count _, KvRequest.DueKeys _ ->
+      case KvRequest.Count _, KvRequest.ExpiredFieldKeys _ ->
           throw new AssertionError("only the Redis port sends this");
       case KvRequest.Sizes sizes -> sums(sizes.step());
-      case KvRequest.Probe probe -> new KvAnswer.Written(probe.group(), TERM, 0, false);
+      case KvRequest.WriteProbe probe -> new KvAnswer.Written(probe.group(), TERM, 0, false);
     };
   }
 
@@ -211,7 +211,7 @@ final class FakeKv implements KvService {
               new CommittedEntry(1, 1, 1, false, List.of(genesis)),
               new CommittedEntry(2, 1, 1, true, puts)));
       byte[] result = machine.query(Query.newBuilder().setSizes(step).build().toByteArray(), 1);
-      return new KvAnswer.Sums(1, TERM, QueryResult.parseFrom(result).getSizes());
+      return new KvAnswer.KeySizes(1, TERM, QueryResult.parseFrom(result).getSizes());
     } catch (InvalidProtocolBufferException e) {
       throw new AssertionError(e);
     }
@@ -226,7 +226,8 @@ final class FakeKv implements KvService {
       CommandResult.Builder result = CommandResult.newBuilder().setStatus(Status.STATUS_OK);
       switch (answer) {
         case KvAnswer.Written written -> result.mergeFrom(written.result());
-        case KvAnswer.Returned old -> result.setRevision(old.revision()).setValue(old.value());
+        case KvAnswer.WrittenWithValue old ->
+            result.setRevision(old.revision()).setValue(old.value());
         case KvAnswer.Absent _ -> result.setStatus(Status.STATUS_NOT_FOUND);
         case KvAnswer.Found found ->
             result
@@ -326,7 +327,7 @@ final class FakeKv implements KvService {
   }
 
   private KvAnswer returned(ByteString key, Entry entry) {
-    return new KvAnswer.Returned(group(key), TERM, entry.revision(), entry.value());
+    return new KvAnswer.WrittenWithValue(group(key), TERM, entry.revision(), entry.value());
   }
 
   private KvAnswer scan(KvRequest.Scan scan) {

@@ -75,7 +75,8 @@ final class OperatorApiTest {
     assertThat(healthy.statusCode()).isEqualTo(200);
     assertThat(healthy.body()).contains("{\"group\":\"g3\",\"ok\":true").endsWith("true}");
     assertThat(KV.seen)
-        .containsExactly(new KvRequest.Probe(1), new KvRequest.Probe(2), new KvRequest.Probe(3));
+        .containsExactly(
+            new KvRequest.WriteProbe(1), new KvRequest.WriteProbe(2), new KvRequest.WriteProbe(3));
     KV.failWith(FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
     HttpResponse<String> sick = post("/api/health", "");
     assertThat(sick.statusCode()).isEqualTo(503);

@@ -104,7 +104,7 @@ final class SizesApiTest {
     Awaitility.await().pollInterval(Duration.ofMillis(5)).until(() -> !KV.seen.isEmpty());
 
     ACCESS.set(TestAccess.table().toBuilder().clearRoles().build());
-    step.complete(new KvAnswer.Sums(1, 1, SizeSums.newBuilder().setSlotsDone(1).build()));
+    step.complete(new KvAnswer.KeySizes(1, 1, SizeSums.newBuilder().setSlotsDone(1).build()));
 
     assertThat(response.join().statusCode()).isEqualTo(403);
     assertThat(response.join().body()).contains("revoked");

@@ -124,7 +124,7 @@ final class StatusApiTest {
     try (TestApi api = new TestApi(new FakeKv(3), TestApi.LIMITS)) {
       assertThat(api.call("GET", "/api/status", "").body()).doesNotContain("progress");
       assertThat(api.call("DELETE", "/api/groups/g2", "").statusCode()).isEqualTo(200);
-      api.operator.services().watch().updateMetadata(api.operator.meta.state.copy());
+      api.operator.services().watch().updateMetadata(api.operator.meta.state.rawEntries());
       JsonNode status = JsonMapper.shared().readTree(api.call("GET", "/api/status", "").body());
       assertThat(status.at("/groups/1/state").asString()).isEqualTo("draining");
       assertThat(status.at("/groups/1/wantedSlots").asInt()).isZero();

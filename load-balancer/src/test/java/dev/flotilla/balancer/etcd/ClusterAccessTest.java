@@ -50,11 +50,11 @@ final class ClusterAccessTest {
   @Test
   void aNewClusterIsOpenUntilAccessIsEnabledAndThenEverywhere() {
     Awaitility.await().until(() -> one.current().isLoaded() && other.current().isLoaded());
-    assertThat(one.current().isOpen()).isTrue();
+    assertThat(one.current().isAuthDisabled()).isTrue();
 
     one.change(AccessChanges.enableWithRootToken(Tokens.hash("first"))).join();
-    assertThat(one.current().isOpen()).isFalse();
-    Awaitility.await().until(() -> !other.current().isOpen());
+    assertThat(one.current().isAuthDisabled()).isFalse();
+    Awaitility.await().until(() -> !other.current().isAuthDisabled());
     Permissions root = other.current().permissions(other.current().identify("first").orElseThrow());
     assertThat(root.includes(Privilege.ADMIN)).isTrue();
   }
@@ -68,7 +68,7 @@ final class ClusterAccessTest {
 
       keyspace.trouble(LocalKeyspace.Trouble.NONE);
       world.pass(Duration.ofSeconds(5).toNanos());
-      assertThat(late.current().isOpen()).isTrue();
+      assertThat(late.current().isAuthDisabled()).isTrue();
     }
   }
 

@@ -172,7 +172,7 @@ final class EventFeedTest {
           }
         }
         case 9 -> {
-          if (random.nextInt(8) == 0 && reference.next() > compacted + 1) {
+          if (random.nextInt(8) == 0 && reference.nextRevision() > compacted + 1) {
             world.pass(SECOND); // the reference must see all
             long revision = store.state(CallOptions.DEFAULT).join().result().getRevision();
             compacted = Math.max(compacted + 1, revision - random.nextInt(10));

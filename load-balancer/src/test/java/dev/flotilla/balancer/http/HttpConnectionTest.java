@@ -32,10 +32,12 @@ final class HttpConnectionTest {
   private final Routes routes =
       new Routes(
           List.of(
-              Route.page("/", _ -> new WebResponse(200)),
-              Route.page("/livez", _ -> new WebResponse(200)).withLevel(Privilege.ANYONE),
+              Route.operatorGet("/", _ -> new WebResponse(200)),
+              Route.operatorGet("/livez", _ -> new WebResponse(200))
+                  .withPrivilege(Privilege.ANYONE),
               query("/slow", this::later),
-              Route.page("/stream", _ -> new WebResponse(200).chunks("a/b", new ChunkedBody())),
+              Route.operatorGet(
+                  "/stream", _ -> new WebResponse(200).chunks("a/b", new ChunkedBody())),
               Route.data("POST", "/echo", 1 << 20, HttpConnectionTest::echo),
               Route.data("GET", "/later", 0, this::later),
               Route.data("GET", "/caller", 0, HttpConnectionTest::caller)));

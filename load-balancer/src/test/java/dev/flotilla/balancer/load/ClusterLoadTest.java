@@ -93,7 +93,7 @@ final class ClusterLoadTest {
 
   @Test
   void operationsOverOneSecondAreCountedEvenIfNoPercentileShowsThem() {
-    Supplier<RecentLoad> meter = one.load.meter();
+    Supplier<RecentLoad> meter = one.load.recentLoadSupplier();
     for (int second = 0; second < 4; second++) {
       send(one, 5_000, new FakeOperation("fast"));
       send(one, 1, new FakeOperation("borderline").taking(1_000, LatencyPhase.READING));
@@ -108,7 +108,7 @@ final class ClusterLoadTest {
 
   @Test
   void aKeyThatIsHotOnlyAtBothBalancersTogetherIsNamedByEither() {
-    Supplier<RecentLoad> meter = one.load.meter();
+    Supplier<RecentLoad> meter = one.load.recentLoadSupplier();
     for (int second = 0; second < 4; second++) {
       send(one, 60, new FakeOperation("hot"));
       send(two, 70, new FakeOperation("hot"));
@@ -164,7 +164,8 @@ final class ClusterLoadTest {
   }
 
   private List<String> warnings(Permissions reader) {
-    Diagnosis diagnosis = ClusterView.EMPTY.withRefusals(one.load.refusals(reader)).diagnosis();
+    Diagnosis diagnosis =
+        ClusterView.EMPTY.withRefusals(one.load.limitRefusals(reader)).diagnosis();
     assertThat(diagnosis.isServing()).isTrue();
     return diagnosis.findings().stream().map(Finding::text).toList();
   }
@@ -188,7 +189,8 @@ final class ClusterLoadTest {
   void aRefusedKeyIsEscapedShortenedAndHiddenFromOtherReaders() {
     refuse(one, "transaction_size", "del", "\377\033\"{a|b}" + "x".repeat(100_000));
 
-    assertThat(one.load.refusals(Permissions.ALL).getFirst().getSerializedSize()).isLessThan(1_000);
+    assertThat(one.load.limitRefusals(Permissions.ALL).getFirst().getSerializedSize())
+        .isLessThan(1_000);
     assertThat(warnings(Permissions.ALL).getFirst())
         .contains("\"\\xff\\x1b\\\"{a|b}xx", "x\"... exceeded");
     assertThat(warnings(Permissions.NONE).getFirst())
@@ -240,7 +242,7 @@ final class ClusterLoadTest {
     send(two, 1, new FakeOperation("old").taking(100, LatencyPhase.LOCK));
     pass(1, one, two);
 
-    one.load.settings().reset().join();
+    one.load.slowLogSettings().reset().join();
     assertThat(slowKeys(one)).isEmpty();
     startBoards();
     pass(3, one, two);

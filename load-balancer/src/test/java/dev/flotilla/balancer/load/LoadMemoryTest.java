@@ -21,7 +21,10 @@ final class LoadMemoryTest {
   void tenMillionKeysOfTenThousandUsersTakeAFewMebibytes() {
     long before = usedHeap();
     LoneLoad lone = new LoneLoad(new NoGroups());
-    lone.load.settings().change(settings -> settings.setMaxEntries(SlowEntries.MAX_ENTRIES)).join();
+    lone.load
+        .slowLogSettings()
+        .change(settings -> settings.setMaxEntries(SlowEntries.MAX_ENTRIES))
+        .join();
     String padding = "x".repeat(4_000);
     long most = 0;
     for (int i = 1; i <= 10_000_000; i++) {

@@ -25,7 +25,7 @@ final class TimeSpentTest {
                 LatencyPhase.READING, 30L,
                 LatencyPhase.LEADER, 490L,
                 LatencyPhase.COMMITTING, 80L));
-    assertThat(spent.largest()).isEqualTo(LatencyPhase.LEADER);
+    assertThat(spent.longestPhase()).isEqualTo(LatencyPhase.LEADER);
     assertThat(spent.group()).isEqualTo(2);
     assertThat(spent.restarts()).isEqualTo(1);
   }

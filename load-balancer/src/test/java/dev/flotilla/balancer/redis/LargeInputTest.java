@@ -30,7 +30,7 @@ final class LargeInputTest {
 
   @AfterEach
   void allIsGivenBack() throws Exception {
-    OverflowMemory spare = port.port().clients().overflow();
+    OverflowMemory spare = port.port().clients().memoryLimits();
     port.close();
     threads.close();
     assertThat(port.dropped("memory")).isZero();

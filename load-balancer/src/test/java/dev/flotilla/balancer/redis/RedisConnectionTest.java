@@ -222,7 +222,7 @@ final class RedisConnectionTest {
       assertThat(pipelined.substring(0, Math.min(80, pipelined.length())))
           .isEqualTo("-TRYAGAIN the balancer has no memory for the reply");
       RespSocket alone = narrow().write("get large\r\n");
-      await(() -> !port.port().clients().overflow().readRetry.isAvailable());
+      await(() -> !port.port().clients().memoryLimits().readRetry.isAvailable());
       for (RespSocket client : List.of(unread.getLast(), alone, unread.getFirst())) {
         assertThat(client.read().length()).isGreaterThan(12 << 20);
       }
@@ -270,7 +270,7 @@ final class RedisConnectionTest {
         halves.add(threads.submit(() -> client.write(whole.substring(0, cut))));
         clients.add(client);
       }
-      await(() -> !port.port().clients().overflow().largeInput.isAvailable());
+      await(() -> !port.port().clients().memoryLimits().largeInput.isAvailable());
       List<Future<String>> replies = new ArrayList<>();
       for (Future<RespSocket> half : halves) {
         replies.add(threads.submit(() -> half.get().write(whole.substring(cut)).read()));

@@ -117,9 +117,9 @@ final class TestRedisPort implements AutoCloseable {
       if (request instanceof KvRequest.Read read && read.key().equals(NotificationSetting.KEY)) {
         return CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));
       }
-      if (request instanceof KvRequest.DueKeys) {
+      if (request instanceof KvRequest.ExpiredFieldKeys) {
         return CompletableFuture.completedFuture(
-            new KvAnswer.DueKeys(1, 1, DueKeyPage.getDefaultInstance()));
+            new KvAnswer.ExpiredFieldKeys(1, 1, DueKeyPage.getDefaultInstance()));
       }
       if (request instanceof KvRequest.Count) {
         KeyspaceCount.Builder count =

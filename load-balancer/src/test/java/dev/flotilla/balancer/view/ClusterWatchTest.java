@@ -204,10 +204,10 @@ final class ClusterWatchTest {
   void aSlowWatcherMissesPicturesButNoItem() throws InterruptedException {
     try (ClusterWatch.Watcher watcher = watch.watch(0).orElseThrow()) {
       tick();
-      watch.report(
+      watch.publishEvent(
           ClusterEvent.Kind.CHAOS, ClusterEvent.Severity.WARN, null, "n2", "n2 was killed");
       tick();
-      watch.report(
+      watch.publishEvent(
           ClusterEvent.Kind.CHAOS, ClusterEvent.Severity.WARN, null, "n2", "n2 starts again");
       ClusterWatch.Update all = next(watcher);
       assertThat(texts(all)).containsExactly("n2 was killed", "n2 starts again");

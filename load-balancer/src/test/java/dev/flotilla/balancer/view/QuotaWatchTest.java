@@ -82,7 +82,7 @@ final class QuotaWatchTest implements GroupCalls {
   private void set(Quota... quotas) {
     QuotaList list = QuotaList.newBuilder().addAllQuotas(List.of(quotas)).build();
     state = new StateChange(state).put(StateKeys.QUOTAS, list).result();
-    watch.updateMetadata(state.copy());
+    watch.updateMetadata(state.rawEntries());
   }
 
   private void setOne() {
@@ -97,7 +97,7 @@ final class QuotaWatchTest implements GroupCalls {
 
   @Test
   void itPollsOnlyWhileThereIsAQuota() {
-    watch.updateMetadata(state.copy());
+    watch.updateMetadata(state.rawEntries());
     assertThat(timers).isEmpty();
 
     setOne();

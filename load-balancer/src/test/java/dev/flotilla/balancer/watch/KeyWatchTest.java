@@ -116,12 +116,12 @@ final class KeyWatchTest {
     }
 
     @Override
-    public boolean isPermitted() {
+    public boolean mayContinue() {
       return permitted;
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition position) {
+    public void onChanges(List<Event> changes, WatchPosition position) {
       for (Event change : changes) {
         seen.add(
             change.getKv().getKey().toStringUtf8()
@@ -133,18 +133,18 @@ final class KeyWatchTest {
     }
 
     @Override
-    public void reached(WatchPosition position) {
+    public void onProgress(WatchPosition position) {
       last = Optional.of(position);
     }
 
     @Override
-    public void missed(WatchPosition position) {
+    public void onResumedAfterLoss(WatchPosition position) {
       missed++;
       last = Optional.of(position);
     }
 
     @Override
-    public void ended() {
+    public void onEnded() {
       ended = true;
     }
 

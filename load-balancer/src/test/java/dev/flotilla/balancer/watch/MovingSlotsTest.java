@@ -100,27 +100,27 @@ final class MovingSlotsTest {
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition position) {
+    public void onChanges(List<Event> changes, WatchPosition position) {
       for (Event change : changes) {
         of(change.getKv().getKey().toStringUtf8())
             .add(Long.parseLong(change.getKv().getValue().toStringUtf8()));
       }
-      reached(position);
+      onProgress(position);
     }
 
     @Override
-    public void reached(WatchPosition position) {
+    public void onProgress(WatchPosition position) {
       last = WatchPosition.parse(position.toString());
     }
 
     @Override
-    public void missed(WatchPosition position) {
+    public void onResumedAfterLoss(WatchPosition position) {
       missed++;
-      reached(position);
+      onProgress(position);
     }
 
     @Override
-    public void ended() {
+    public void onEnded() {
       throw new AssertionError("the watch ended");
     }
   }

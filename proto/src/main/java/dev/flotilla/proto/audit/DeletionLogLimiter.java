@@ -27,7 +27,7 @@ public final class DeletionLogLimiter {
 
   private final LongSupplier nanoTime;
   private final Consumer<MassDeletion> log;
-  private final Map<Source, Bucket> flushBuckets = new LinkedHashMap<>();
+  private final Map<Source, Bucket> wholeDatabaseBuckets = new LinkedHashMap<>();
   private final Map<Source, Bucket> prefixBuckets = new LinkedHashMap<>();
   private long windowStartNanos;
 
@@ -46,7 +46,8 @@ public final class DeletionLogLimiter {
   public synchronized void add(MassDeletion deletion) {
     flushIfDue();
     // A deletion without a start key, such as FLUSHDB, covers a whole database.
-    Map<Source, Bucket> buckets = deletion.getKey().isEmpty() ? flushBuckets : prefixBuckets;
+    Map<Source, Bucket> buckets =
+        deletion.getKey().isEmpty() ? wholeDatabaseBuckets : prefixBuckets;
     Source source = new Source(deletion.getCaller(), deletion.getOperation());
     if (buckets.size() >= MAX_BUCKETS && !buckets.containsKey(source)) {
       source = new Source("", deletion.getOperation());
@@ -67,7 +68,7 @@ public final class DeletionLogLimiter {
   /** Logs the summaries and starts a new window. */
   public synchronized void flush() {
     windowStartNanos = nanoTime.getAsLong();
-    for (Map<Source, Bucket> buckets : List.of(flushBuckets, prefixBuckets)) {
+    for (Map<Source, Bucket> buckets : List.of(wholeDatabaseBuckets, prefixBuckets)) {
       buckets.values().removeIf(bucket -> bucket.commonPrefix == null);
       buckets.values().forEach(Bucket::endWindow);
     }

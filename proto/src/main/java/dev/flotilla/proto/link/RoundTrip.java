@@ -24,7 +24,7 @@ public final class RoundTrip {
    * The maximum plausible round trip of a terrestrial link. Anything longer is a fault, and must
    * not extend timeouts.
    */
-  public static final long MAX_DISTANCE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  public static final long MAX_WAN_RTT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /** The length of one period of the window. One sample per period keeps the estimate current. */
   public static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -60,16 +60,16 @@ public final class RoundTrip {
     return nanos;
   }
 
-  /** Returns the {@link #distance} of this connection. */
-  public long distanceNanos() {
-    return distance(nanos);
+  /** Returns the {@link #wanRtt} of this connection. */
+  public long wanRttNanos() {
+    return wanRtt(nanos);
   }
 
   /**
    * Returns the time to add to a timeout for each round trip on a link. The result is 0 within a
    * data center, or if the round-trip time is unknown.
    */
-  public static long distance(long roundTripNanos) {
-    return roundTripNanos < LOCAL_LIMIT_NANOS ? 0 : Math.min(roundTripNanos, MAX_DISTANCE_NANOS);
+  public static long wanRtt(long roundTripNanos) {
+    return roundTripNanos < LOCAL_LIMIT_NANOS ? 0 : Math.min(roundTripNanos, MAX_WAN_RTT_NANOS);
   }
 }

@@ -18,7 +18,7 @@ public final class TxnLimits {
   /**
    * The maximum number of operations in a transaction whose results are all stored in the session.
    */
-  public static final int MAX_KEPT_RESULTS = 1_024;
+  public static final int MAX_STORED_RESULTS = 1_024;
 
   /** The maximum number of operations in any transaction. */
   public static final int MAX_OPS = 16_384;
@@ -37,7 +37,7 @@ public final class TxnLimits {
   public static final int LEGACY_MAX_BYTES = 4 << 20;
 
   /** The maximum size of the returned values if they are stored in the session. */
-  public static final int MAX_KEPT_VALUE_BYTES = 16 << 10;
+  public static final int MAX_STORED_RESULT_BYTES = 16 << 10;
 
   /** The maximum number of part edits and part reads of one transaction in one group. */
   public static final int MAX_PARTS = 65_536;
@@ -73,7 +73,7 @@ public final class TxnLimits {
    * The maximum number of finished transactions' commit decisions that one step deletes, and of
    * entries in one response that lists locks and decisions.
    */
-  public static final int MAX_ATTEMPTS = 1_000;
+  public static final int MAX_CLEANUP_BATCH_SIZE = 1_000;
 
   /**
    * The maximum ballot (the number that orders transactions by age, oldest first). A retry must

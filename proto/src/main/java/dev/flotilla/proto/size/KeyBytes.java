@@ -20,7 +20,7 @@ public final class KeyBytes {
   // and entry count, the total size of its leaves, and a random version tag.
   private static final int NUMBER_AND_COUNT_WIDTH = 11;
   private static final int LEAF_SIZE_WIDTH = 6;
-  private static final int VERSION_STAMP_WIDTH = 8;
+  private static final int VERSION_TAG_WIDTH = 8;
 
   private KeyBytes() {}
 
@@ -88,7 +88,7 @@ public final class KeyBytes {
 
   private static long readChildLeafBytes(CodedInputStream page) throws IOException {
     skipField(page); // the separator key
-    if (page.readUInt32() != NUMBER_AND_COUNT_WIDTH + LEAF_SIZE_WIDTH + VERSION_STAMP_WIDTH) {
+    if (page.readUInt32() != NUMBER_AND_COUNT_WIDTH + LEAF_SIZE_WIDTH + VERSION_TAG_WIDTH) {
       throw new IOException("not a child");
     }
     page.skipRawBytes(NUMBER_AND_COUNT_WIDTH);
@@ -96,7 +96,7 @@ public final class KeyBytes {
     for (int i = 0; i < LEAF_SIZE_WIDTH; i++) {
       bytes = bytes << 8 | (page.readRawByte() & 0xff);
     }
-    page.skipRawBytes(VERSION_STAMP_WIDTH);
+    page.skipRawBytes(VERSION_TAG_WIDTH);
     return bytes;
   }
 

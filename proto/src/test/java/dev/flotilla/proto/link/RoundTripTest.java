@@ -30,13 +30,13 @@ class RoundTripTest {
     trip.add(3_600 * SECONDS, 2 * SECONDS);
 
     assertThat(trip.nanos()).isEqualTo(MILLIS);
-    assertThat(trip.distanceNanos()).isZero();
+    assertThat(trip.wanRttNanos()).isZero();
   }
 
   @Test
   void waitsGrowOnlyBetweenSitesAndWithinALimit() {
-    assertThat(RoundTrip.distance(5 * MILLIS - 1)).isZero();
-    assertThat(RoundTrip.distance(5 * MILLIS)).isEqualTo(5 * MILLIS);
-    assertThat(RoundTrip.distance(9 * SECONDS)).isEqualTo(500 * MILLIS);
+    assertThat(RoundTrip.wanRtt(5 * MILLIS - 1)).isZero();
+    assertThat(RoundTrip.wanRtt(5 * MILLIS)).isEqualTo(5 * MILLIS);
+    assertThat(RoundTrip.wanRtt(9 * SECONDS)).isEqualTo(500 * MILLIS);
   }
 }

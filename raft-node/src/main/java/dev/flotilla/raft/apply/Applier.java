@@ -137,7 +137,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
       case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.blocking());
       case ApplierWork.Status status -> status(status.status(), status.future());
-      case ApplierWork.Visit<?> visit -> visit.run(handle(visit.group()));
+      case ApplierWork.Inspect<?> visit -> visit.run(handle(visit.group()));
       case ApplierWork.Open open -> {
         handles.put(open.handle().group, open.handle());
         markDirty(open.handle());
@@ -388,19 +388,19 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       handle.machine.install(install.directory());
       handle.metrics.install.record(clock.nanoTime() - startedNanos);
       AppliedPosition applied = handle.machine.applied();
-      if (applied.index() != install.base().index() || applied.term() != install.base().term()) {
+      if (applied.index() != install.meta().index() || applied.term() != install.meta().term()) {
         throw new IllegalStateException(
-            "snapshot of " + install.base().index() + " installed a state at " + applied);
+            "snapshot of " + install.meta().index() + " installed a state at " + applied);
       }
     } catch (NoSpaceException e) {
       block(handle, install, e);
       return;
     } catch (Throwable e) {
-      fail(handle, "installing the snapshot at " + install.base().index(), e);
+      fail(handle, "installing the snapshot at " + install.meta().index(), e);
       return;
     }
     publish(handle);
-    listener.onEvent(new ApplyEvent.Installed(handle.group, install.base()));
+    listener.onEvent(new ApplyEvent.Installed(handle.group, install.meta()));
     answerWaiting(handle);
   }
 
@@ -493,14 +493,14 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       return;
     }
     boolean sameWake = wake.equals(handle.publishedWake);
-    if (applied.equals(handle.published) && handle.unpublishedBytes == 0 && sameWake) {
+    if (applied.equals(handle.reportedPosition) && handle.unpublishedBytes == 0 && sameWake) {
       return;
     }
     ApplyEvent event = new ApplyEvent.Applied(handle.group, applied, handle.unpublishedBytes, wake);
-    handle.published = applied;
+    handle.reportedPosition = applied;
     handle.publishedWake = wake;
     handle.unpublishedBytes = 0;
-    if (handle.wakeOnProgress || (wake.isPresent() && !sameWake)) {
+    if (handle.notifyLoopOnProgress || (wake.isPresent() && !sameWake)) {
       listener.onEvent(event);
     } else {
       // The event is not urgent, and waking the parked event loop is expensive.
@@ -543,7 +543,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
 
   private void refuse(List<ClientCall> calls) {
     for (ClientCall call : calls) {
-      replies.undecided(
+      replies.failInDoubt(
           call, ErrorCode.ERROR_CODE_REPLICA_FAILED, "the state machine of this replica failed");
     }
   }
@@ -573,14 +573,14 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
 
   private void abandon(ApplierWork work, String reason) {
     Consumer<ClientCall> abandon =
-        call -> replies.undecided(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, reason);
+        call -> replies.failInDoubt(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, reason);
     switch (work) {
       case ApplierWork.Apply apply ->
           apply.proposals().forEach(proposal -> proposal.calls().forEach(abandon));
       case ApplierWork.Query query -> query.calls().forEach(abandon);
       case ApplierWork.Status status ->
           status.future().completeExceptionally(new IllegalStateException(reason));
-      case ApplierWork.Visit<?> visit ->
+      case ApplierWork.Inspect<?> visit ->
           visit.future().completeExceptionally(new IllegalStateException(reason));
       case ApplierWork.Open open -> close(open.handle(), reason);
       default -> {} // no request is waiting for this work

@@ -49,9 +49,9 @@ public sealed interface ApplierWork {
       implements GroupWork {}
 
   /**
-   * Replaces the state with the snapshot in {@code directory}, whose log position is {@code base}.
+   * Replaces the state with the snapshot in {@code directory}, whose log position is {@code meta}.
    */
-  record Install(int group, SnapshotMeta base, String directory) implements GroupWork {}
+  record Install(int group, SnapshotMeta meta, String directory) implements GroupWork {}
 
   /** Writes a checkpoint of the state into the directory {@code staging}. */
   record Checkpoint(int group, String staging) implements GroupWork {}
@@ -69,7 +69,7 @@ public sealed interface ApplierWork {
       implements ApplierWork {}
 
   /** Runs a read-only function on the state machine, between two batches of entries. */
-  record Visit<T>(int group, Function<StateMachine, T> visitor, CompletableFuture<T> future)
+  record Inspect<T>(int group, Function<StateMachine, T> visitor, CompletableFuture<T> future)
       implements GroupWork {
 
     /**

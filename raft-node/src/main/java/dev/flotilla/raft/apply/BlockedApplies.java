@@ -73,7 +73,7 @@ final class BlockedApplies {
                       proposal.calls(),
                       nowNanos,
                       call ->
-                          replies.undecided(
+                          replies.failInDoubt(
                               call,
                               ErrorCode.ERROR_CODE_TIMEOUT,
                               "committed, but no room to apply it in time")));

@@ -34,7 +34,7 @@ public final class SavedStateMachine implements StateMachine {
   private final String directory;
   private final SimpleStateMachine state;
   private AppliedPosition applied = AppliedPosition.NONE;
-  private long clockMillis;
+  private long latestTimestampMillis;
 
   public SavedStateMachine(Disk disk, String directory, SimpleStateMachine state)
       throws IOException {
@@ -57,7 +57,7 @@ public final class SavedStateMachine implements StateMachine {
     for (CommittedEntry entry : entries) {
       results.add(entry.commands().stream().map(state::apply).toList());
       applied = new AppliedPosition(entry.index(), entry.term());
-      clockMillis = Math.max(clockMillis, entry.stampMillis());
+      latestTimestampMillis = Math.max(latestTimestampMillis, entry.stampMillis());
     }
     return results;
   }
@@ -121,7 +121,11 @@ public final class SavedStateMachine implements StateMachine {
     byte[] saved = state.save();
     ByteBuffer content = ByteBuffer.allocate(HEADER_BYTES + saved.length);
     content.position(CHECKSUM_BYTES);
-    content.putLong(applied.index()).putLong(applied.term()).putLong(clockMillis).put(saved);
+    content
+        .putLong(applied.index())
+        .putLong(applied.term())
+        .putLong(latestTimestampMillis)
+        .put(saved);
     return content.putInt(0, checksum(content)).flip();
   }
 
@@ -132,7 +136,7 @@ public final class SavedStateMachine implements StateMachine {
   private void load(ByteBuffer content) {
     content.position(CHECKSUM_BYTES);
     applied = new AppliedPosition(content.getLong(), content.getLong());
-    clockMillis = content.getLong();
+    latestTimestampMillis = content.getLong();
     byte[] saved = new byte[content.remaining()];
     content.get(saved);
     state.load(saved);
@@ -140,7 +144,7 @@ public final class SavedStateMachine implements StateMachine {
 
   @Override
   public long clockMillis() {
-    return clockMillis;
+    return latestTimestampMillis;
   }
 
   @Override

@@ -54,12 +54,13 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       int self,
       NodeEnvironment env,
       SnapshotExchange.Options options,
-      NodeBudget budget,
+      NodeBudget backgroundThrottle,
       ApplyEvent.Listener listener) {
     this.disk = env.disk();
     this.listener = listener;
     this.exchange =
-        new SnapshotExchange(self, disk, env.clock(), env.transport(), options, budget, this);
+        new SnapshotExchange(
+            self, disk, env.clock(), env.transport(), options, backgroundThrottle, this);
   }
 
   public SnapshotExchange exchange() {

@@ -27,7 +27,7 @@ public final class StateMachineHandle {
   boolean waitsForSpace;
 
   /** The position last reported to the event loop. */
-  public AppliedPosition published;
+  public AppliedPosition reportedPosition;
 
   /** The state machine's next scheduled command, as last reported to the event loop. */
   Optional<Wake> publishedWake = Optional.empty();
@@ -45,13 +45,13 @@ public final class StateMachineHandle {
    * Whether the event loop must be woken when entries are applied. Set by the event loop, and
    * accessible from any thread.
    */
-  public volatile boolean wakeOnProgress;
+  public volatile boolean notifyLoopOnProgress;
 
   public StateMachineHandle(int group, String name, StateMachine machine, GroupMetrics metrics) {
     this.group = group;
     this.name = name;
     this.machine = machine;
     this.metrics = metrics;
-    this.published = machine.applied();
+    this.reportedPosition = machine.applied();
   }
 }

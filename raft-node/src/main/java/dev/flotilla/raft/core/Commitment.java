@@ -46,7 +46,7 @@ final class Commitment {
   }
 
   /** Releases entries for applying once they are both committed and durable. */
-  void announce(EntryLog log, Outbox out) {
+  void releaseForApply(EntryLog log, Outbox out) {
     long ready = Math.min(commitIndex, log.durableIndex());
     if (ready > announcedIndex) {
       announcedIndex = ready;

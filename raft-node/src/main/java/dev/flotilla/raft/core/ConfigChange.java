@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
 final class ConfigChange {
   private final ReplicaState replica;
   private final ProgressTracker followers;
-  private final HeartbeatRounds rounds;
+  private final HeartbeatRounds heartbeats;
   private final Replication replication;
   private final LeadershipTransfer transfer;
   private final RoleChange roles;
@@ -49,13 +49,13 @@ final class ConfigChange {
   ConfigChange(
       ReplicaState replica,
       ProgressTracker followers,
-      HeartbeatRounds rounds,
+      HeartbeatRounds heartbeats,
       Replication replication,
       LeadershipTransfer transfer,
       RoleChange roles) {
     this.replica = replica;
     this.followers = followers;
-    this.rounds = rounds;
+    this.heartbeats = heartbeats;
     this.replication = replication;
     this.transfer = transfer;
     this.roles = roles;
@@ -184,7 +184,7 @@ final class ConfigChange {
     }
     boolean leaderRemoved = !effective.isVoter(replica.self);
     if (leaderRemoved || followers.all().size() != effective.all().size() - 1) {
-      rounds.send(false); // heartbeats tell removed nodes that their removal is committed
+      heartbeats.send(false); // heartbeats tell removed nodes that their removal is committed
     }
     if (leaderRemoved) {
       stepDown();

@@ -99,7 +99,7 @@ final class EntryLog {
   }
 
   /** Returns the checksum of the log up to {@code index}, or 0 if unknown. */
-  int chainAt(long index) {
+  int checksumAt(long index) {
     return hasTermAt(index) ? chain.at(index) : LogChain.UNKNOWN;
   }
 
@@ -107,18 +107,18 @@ final class EntryLog {
    * Returns the first index at which another log has the same term but a different checksum, or -1
    * if there is none. Adopts the other log's checksum if this one's is unknown.
    *
-   * @param otherChain the other log's checksum at {@code index}
+   * @param otherChecksum the other log's checksum at {@code index}
    * @param next the other log's entries after {@code index}
    */
-  long firstDifference(long index, int otherChain, List<Entry> next) {
-    if (differs(index, otherChain)) {
+  long firstDifference(long index, int otherChecksum, List<Entry> next) {
+    if (differs(index, otherChecksum)) {
       return index;
     }
     if (index == lastIndex) {
-      chain.adoptLastIfUnknown(otherChain);
+      chain.adoptLastIfUnknown(otherChecksum);
       return -1; // the usual case: all entries are new
     }
-    int other = otherChain;
+    int other = otherChecksum;
     for (Entry entry : next) {
       if (entry.index() > lastIndex
           || (entry.index() >= base.index() && !matches(entry.index(), entry.term()))) {
@@ -135,14 +135,14 @@ final class EntryLog {
     return -1;
   }
 
-  private boolean differs(long index, int otherChain) {
-    int own = chainAt(index);
-    return own != LogChain.UNKNOWN && otherChain != LogChain.UNKNOWN && own != otherChain;
+  private boolean differs(long index, int otherChecksum) {
+    int own = checksumAt(index);
+    return own != LogChain.UNKNOWN && otherChecksum != LogChain.UNKNOWN && own != otherChecksum;
   }
 
   /** Returns the largest index up to {@code index} whose term is at most {@code term}. */
-  long lastNotAbove(long index, long term) {
-    return terms.lastNotAbove(Math.min(index, lastIndex), term);
+  long lastIndexWithTermAtMost(long index, long term) {
+    return terms.lastIndexWithTermAtMost(Math.min(index, lastIndex), term);
   }
 
   /**

@@ -79,10 +79,10 @@ final class FollowerHandler {
       return;
     }
     // Entries with the same index and term but different checksums mean that a log is corrupt.
-    long difference =
-        log.firstDifference(request.prevIndex(), request.prevChain(), request.entries());
-    if (difference >= 0) {
-      comparison.refuse(request.from(), difference);
+    long mismatchIndex =
+        log.firstDifference(request.prevIndex(), request.prevChecksum(), request.entries());
+    if (mismatchIndex >= 0) {
+      comparison.reportMismatch(request.from(), mismatchIndex);
       return;
     }
     if (!store(request, baseIndex)) {
@@ -154,7 +154,7 @@ final class FollowerHandler {
     EntryLog log = replica.log;
     // The hint is never before the base: committed entries agree with the leader's, so their terms
     // do not exceed prevTerm.
-    long hint = log.lastNotAbove(request.prevIndex(), request.prevTerm());
+    long hint = log.lastIndexWithTermAtMost(request.prevIndex(), request.prevTerm());
     replica.out.sendWhenDurable(
         new AppendEntriesReply(
             replica.self,
@@ -210,8 +210,8 @@ final class FollowerHandler {
     EntryLog log = replica.log;
     long commitIndex = replica.commitment.index();
     if (log.matches(base.index(), base.term())
-        && log.firstDifference(base.index(), base.chain(), List.of()) >= 0) {
-      comparison.refuse(from, base.index());
+        && log.firstDifference(base.index(), base.logChecksum(), List.of()) >= 0) {
+      comparison.reportMismatch(from, base.index());
       return;
     }
     if (base.index() <= commitIndex) {

@@ -74,7 +74,7 @@ public sealed interface Input {
       implements Input {
     /** Creates a request for a small state, whose snapshot takes negligible time to transfer. */
     public Compact(long index) {
-      this(index, 0, true, false);
+      this(index, /* transferNanos= */ 0, /* hasSpace= */ true, /* isLarge= */ false);
     }
   }
 

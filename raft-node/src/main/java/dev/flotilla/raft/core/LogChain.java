@@ -46,7 +46,7 @@ final class LogChain {
     head = 0;
     size = 1;
     baseIndex = base.index();
-    values[0] = base.chain();
+    values[0] = base.logChecksum();
   }
 
   /** Extends the checksum {@code previous} by one entry's kind, term, timestamp and payload. */

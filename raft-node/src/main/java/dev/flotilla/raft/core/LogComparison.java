@@ -34,7 +34,7 @@ final class LogComparison {
   }
 
   /** Notifies the leader that this follower's log differs at {@code index}. */
-  void refuse(int leader, long index) {
+  void reportMismatch(int leader, long index) {
     if (refusedTerm != replica.term()) {
       refusedTerm = replica.term();
       refusedIndex = index;
@@ -43,10 +43,10 @@ final class LogComparison {
     replica.out.sendWhenDurable(new LogDiffers(replica.self, leader, replica.term(), index));
   }
 
-  void onMessage(LogDiffers message, long round) {
+  void onMessage(LogDiffers message, long heartbeatRound) {
     Progress progress = followers.find(message.from());
     if (progress != null) {
-      onRefusal(progress, message, round);
+      onRefusal(progress, message, heartbeatRound);
     } else {
       onVerdict(message);
     }
@@ -61,7 +61,7 @@ final class LogComparison {
   }
 
   /** Handles a follower's report that its log differs from this leader's. */
-  private void onRefusal(Progress progress, LogDiffers refusal, long round) {
+  private void onRefusal(Progress progress, LogDiffers refusal, long heartbeatRound) {
     long index = refusal.index();
     EntryLog log = replica.log;
     if (index > log.lastIndex()) {
@@ -74,7 +74,7 @@ final class LogComparison {
     progress.matchIndex = 0;
     // Probe again after the mismatch or the log's start, once a later heartbeat is acknowledged.
     progress.toProbe(Math.max(index, log.base().index()) + 1);
-    progress.pause(round);
+    progress.pause(heartbeatRound);
     if (replica.committedInTerm()) {
       replica.out.sendNow(new LogDiffers(replica.self, progress.node, replica.term(), index));
     } else if (replica.quorum().isSatisfiedBy(this::refusesOlderEntries)) {

@@ -60,8 +60,8 @@ public sealed interface Message {
   /**
    * Replicates the entries that follow {@code prevIndex}.
    *
-   * @param prevChain the chained checksum of the leader's log up to {@code prevIndex}, see {@link
-   *     LogChain}, or 0 if unknown
+   * @param prevChecksum the chained checksum of the leader's log up to {@code prevIndex}, see
+   *     {@link LogChain}, or 0 if unknown
    */
   record AppendEntries(
       int from,
@@ -69,7 +69,7 @@ public sealed interface Message {
       long term,
       long prevIndex,
       long prevTerm,
-      int prevChain,
+      int prevChecksum,
       long commitIndex,
       List<Entry> entries)
       implements Message {

@@ -33,16 +33,16 @@ public final class RaftCore {
   /**
    * A replica as recovered from its disk. Everything is synced, including the log's tail.
    *
-   * @param onApplied the index that the state machine's durable state covers. If the log's base is
-   *     higher, the snapshot at the base must be installed before any entry is applied
+   * @param appliedIndex the index that the state machine's durable state covers. If the log's base
+   *     is higher, the snapshot at the base must be installed before any entry is applied
    */
   public record Recovered(
-      HardState hardState, LogReader log, long onApplied, ReplicaIdentity identity) {}
+      HardState hardState, LogReader log, long appliedIndex, ReplicaIdentity identity) {}
 
   final ReplicaState replica;
   private final Roles roles;
   private final ProgressTracker followers;
-  private final HeartbeatRounds rounds;
+  private final HeartbeatRounds heartbeats;
   private final Quiescence quiescence;
 
   /** Decides when to send snapshots, and how far to compact the log. */
@@ -55,7 +55,7 @@ public final class RaftCore {
   private final FollowerHandler follower;
 
   /** Handles logs whose checksums differ at the same index and term. */
-  private final LogComparison comparison;
+  private final LogComparison logMismatches;
 
   private final ConfigChange configChange;
   private final MembershipReconciler reconciler;
@@ -86,17 +86,17 @@ public final class RaftCore {
       long nowNanos) {
     EntryLog log = new EntryLog(recovered.log(), options.maxCachedBytes());
     MembershipHistory memberships = MembershipHistory.recover(recovered.log(), log);
-    if (recovered.onApplied() > log.lastIndex()) {
+    if (recovered.appliedIndex() > log.lastIndex()) {
       throw new IllegalStateException(
           "the state machine covers %s but the log ends at %s: a part of the log is missing"
-              .formatted(recovered.onApplied(), log.lastIndex()));
+              .formatted(recovered.appliedIndex(), log.lastIndex()));
     }
     if (recovered.hardState().term() < log.lastTerm()) {
       throw new IllegalStateException(
           "the log ends in term %s but the last term remembered is %s"
               .formatted(log.lastTerm(), recovered.hardState().term()));
     }
-    Commitment commitment = new Commitment(Math.max(log.base().index(), recovered.onApplied()));
+    Commitment commitment = new Commitment(Math.max(log.base().index(), recovered.appliedIndex()));
     replica =
         new ReplicaState(
             self,
@@ -111,16 +111,16 @@ public final class RaftCore {
             nowNanos);
     roles = new Roles();
     followers = new ProgressTracker(replica);
-    rounds = new HeartbeatRounds(replica, followers);
-    quiescence = new Quiescence(replica, followers, rounds);
+    heartbeats = new HeartbeatRounds(replica, followers);
+    quiescence = new Quiescence(replica, followers, heartbeats);
     plan = new ReplicationPlan(replica, followers);
-    replication = new Replication(replica, followers, rounds, plan);
+    replication = new Replication(replica, followers, heartbeats, plan);
     transfer = new LeadershipTransfer(replica, followers);
-    reads = new ReadIndex(replica, rounds, transfer);
+    reads = new ReadIndex(replica, heartbeats, transfer);
     election = new Election(replica, roles);
-    comparison = new LogComparison(replica, followers);
-    follower = new FollowerHandler(replica, election, roles, comparison);
-    configChange = new ConfigChange(replica, followers, rounds, replication, transfer, roles);
+    logMismatches = new LogComparison(replica, followers);
+    follower = new FollowerHandler(replica, election, roles, logMismatches);
+    configChange = new ConfigChange(replica, followers, heartbeats, replication, transfer, roles);
     reconciler = new MembershipReconciler(replica, followers, transfer, configChange);
     staleReplicas = new StaleReplicaFilter(replica, followers);
     replica.role = passiveRole();
@@ -146,7 +146,7 @@ public final class RaftCore {
     handle(input);
     quiescence.afterInput(input);
     replica.out.persistHardState();
-    replica.commitment.announce(replica.log, replica.out);
+    replica.commitment.releaseForApply(replica.log, replica.out);
     refreshPassiveRole();
     softState.announceChanges();
     invariants.check();
@@ -161,7 +161,7 @@ public final class RaftCore {
         && !followers.all().isEmpty()
         && replica.nowNanos - lastStepNanos > replica.options.electionTimeoutMinNanos()) {
       quiescence.wake();
-      rounds.afterPause();
+      heartbeats.afterPause();
       reads.startRound();
     }
   }
@@ -194,11 +194,11 @@ public final class RaftCore {
     if (followers.all().isEmpty() || replica.nowNanos < quiescence.nextHeartbeatNanos()) {
       return;
     }
-    if (rounds.quorumLost()) {
+    if (heartbeats.quorumLost()) {
       roles.toFollower(replica.term(), 0);
       return;
     }
-    rounds.scheduleNextHeartbeat();
+    heartbeats.scheduleNextHeartbeat();
     if (!quiescence.tryQuiesce(configChange.isSettled() && !transfer.isInProgress())) {
       reads.startRound();
     }
@@ -270,14 +270,14 @@ public final class RaftCore {
   private void snapshotSent(Input.SnapshotSent sent) {
     Progress progress = followers.find(sent.peer());
     if (progress != null) {
-      plan.onSnapshotSent(progress, sent.success(), sent.index(), rounds.current());
+      plan.onSnapshotSent(progress, sent.success(), sent.index(), heartbeats.current());
     }
   }
 
   private void peerAlive(int peer) {
     Progress progress = followers.find(peer);
     if (quiescence.isPaused() && progress != null) {
-      rounds.recordContact(progress);
+      heartbeats.recordContact(progress);
     } else if (quiescence.isPaused() && peer == replica.leader) {
       election.onLeaderContact();
     }
@@ -303,7 +303,7 @@ public final class RaftCore {
     boolean member = staleReplicas.admits(message.from(), incarnation);
     boolean known = knows(message.from(), incarnation);
     if (message.term() - replica.term() > MAX_TERM_STEP && !(message instanceof PreVoteRequest)) {
-      approachTerm(message, known);
+      raiseTermCapped(message, known);
       return;
     }
     switch (message) {
@@ -350,7 +350,7 @@ public final class RaftCore {
       }
       case Message.LogDiffers differs -> {
         if (admitsReply(differs, known) && member) {
-          comparison.onMessage(differs, rounds.current());
+          logMismatches.onMessage(differs, heartbeats.current());
         }
       }
       case HeartbeatReply reply -> {
@@ -365,7 +365,7 @@ public final class RaftCore {
    * Handles an implausibly high term from a member by adding {@link #MAX_TERM_STEP} to ours. Forged
    * messages may have raised the group's term, and this replica must be able to catch up.
    */
-  private void approachTerm(Message message, boolean known) {
+  private void raiseTermCapped(Message message, boolean known) {
     boolean ignored = message instanceof VoteRequest request && election.ignores(request);
     if (!ignored && (known || replica.memberships.effective().isEmpty())) {
       roles.toFollower(replica.term() + MAX_TERM_STEP, 0);
@@ -417,7 +417,7 @@ public final class RaftCore {
     if (progress == null) {
       return;
     }
-    rounds.onReply(progress, reply.round());
+    heartbeats.onReply(progress, reply.round());
     replication.onRoundAcked(progress, reply.round());
     reads.serveConfirmed();
     continueReplication(progress);
@@ -488,7 +488,7 @@ public final class RaftCore {
       replica.role = Role.LEADER;
       replica.leader = replica.self;
       followers.start();
-      rounds.start();
+      heartbeats.start();
       configChange.start();
       reconciler.start();
       replication.start();
@@ -545,8 +545,8 @@ public final class RaftCore {
   }
 
   /** Returns the chained checksum of the log up to {@code index}, or 0 if it is unknown. */
-  public int chainAt(long index) {
-    return replica.log.chainAt(index);
+  public int checksumAt(long index) {
+    return replica.log.checksumAt(index);
   }
 
   /** Returns the membership in effect at {@code index}, which is not below the log's base. */
@@ -582,7 +582,7 @@ public final class RaftCore {
         log.base(),
         log.lastIndex(),
         log.lastTerm(),
-        log.chainAt(log.lastIndex()),
+        log.checksumAt(log.lastIndex()),
         replica.isLeader() ? 0 : election.sinceLeaderContactNanos(nowNanos),
         reads.leaseEndNanos(),
         replica.memberships.effective(),

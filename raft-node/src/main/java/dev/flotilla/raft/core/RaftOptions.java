@@ -49,15 +49,15 @@ public record RaftOptions(
           500 * MILLIS,
           1_000 * MILLIS,
           150 * MILLIS,
-          1 << 20,
-          8 << 20,
-          256,
-          32L << 20,
-          8L << 20,
+          /* maxAppendBytes= */ 1 << 20,
+          /* maxInflightBytes= */ 8 << 20,
+          /* maxInflightAppends= */ 256,
+          /* maxUncommittedBytes= */ 32L << 20,
+          /* maxCachedBytes= */ 8L << 20,
           1_000 * MILLIS,
-          false,
+          /* leaseReads= */ false,
           100 * MILLIS,
-          false);
+          /* quiesce= */ false);
 
   public RaftOptions {
     if (heartbeatNanos <= 0

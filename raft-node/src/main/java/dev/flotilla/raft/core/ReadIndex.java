@@ -26,8 +26,8 @@ final class ReadIndex {
 
   /** Reads that share one round. */
   private static final class Batch {
-    private final long[] single = new long[1];
-    private long[] readIds = single;
+    private final long[] initialIds = new long[1];
+    private long[] readIds = initialIds;
     private int count;
     private long index;
     private long round;

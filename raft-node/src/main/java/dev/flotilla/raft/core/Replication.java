@@ -107,7 +107,7 @@ final class Replication {
             replica.term(),
             next - 1,
             replica.log.termAt(next - 1),
-            replica.log.chainAt(next - 1),
+            replica.log.checksumAt(next - 1),
             replica.commitment.index(),
             entries));
     if (progress.state == Progress.State.PROBE) {
@@ -172,7 +172,9 @@ final class Replication {
     // The hint skips the follower's entries that cannot match. Skip such entries of the leader's
     // log too (hazard H24).
     long possibleMatch =
-        Math.min(reply.hintIndex(), replica.log.lastNotAbove(reply.hintIndex(), reply.hintTerm()));
+        Math.min(
+            reply.hintIndex(),
+            replica.log.lastIndexWithTermAtMost(reply.hintIndex(), reply.hintTerm()));
     progress.toProbe(Math.min(rejectedIndex, possibleMatch + 1));
   }
 

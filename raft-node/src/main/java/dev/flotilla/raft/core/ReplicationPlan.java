@@ -128,7 +128,7 @@ final class ReplicationPlan {
       if (replica.nowNanos - transferNanos < progress.pinnedUntilNanos) {
         index = Math.min(index, progress.pinnedIndex);
       }
-      if (hasSpace && (isStateLarge || progress.inflights.isDistant())) {
+      if (hasSpace && (isStateLarge || progress.inflights.isCrossDataCentre())) {
         index = Math.min(index, retainAfterIndex(progress));
       }
     }
@@ -139,7 +139,7 @@ final class ReplicationPlan {
         new SnapshotMeta(
             index,
             replica.log.termAt(index),
-            replica.log.chainAt(index),
+            replica.log.checksumAt(index),
             replica.memberships.at(index));
     replica.log.compactTo(base);
     replica.memberships.compactTo(index);

@@ -5,10 +5,10 @@ package dev.flotilla.raft.core;
  * there. This record also describes the position just before a log's first entry. A new log begins
  * after index 0 and term 0, with the bootstrap membership.
  *
- * @param chain the chained checksum of the log up to this position ({@link LogChain}), or 0 if
- *     unknown
+ * @param logChecksum the chained checksum of the log up to this position ({@link LogChain}), or 0
+ *     if unknown
  */
-public record SnapshotMeta(long index, long term, int chain, Membership membership) {
+public record SnapshotMeta(long index, long term, int logChecksum, Membership membership) {
 
   /**
    * Creates the metadata for a new log (index 0), or for a log whose checksum is unknown because

@@ -76,7 +76,7 @@ final class TermIndex {
    *   follower  1 1 1 1 2 2           hint 6 (term 2): leader jumps to 1, its last entry of term ≤ 2
    * </pre>
    */
-  long lastNotAbove(long index, long term) {
+  long lastIndexWithTermAtMost(long index, long term) {
     long candidate = index;
     for (int run = runs - 1; run >= 0; run--) {
       if (firstIndexes[run] > candidate) {

@@ -71,7 +71,7 @@ public final class DirectoryLock implements AutoCloseable {
       channel.write(ByteBuffer.wrap(pid.getBytes(StandardCharsets.US_ASCII)), 0);
       return new DirectoryLock(real, channel);
     } catch (IOException | RuntimeException e) {
-      DiskFiles.closeAfter(e, channel);
+      DiskFiles.cleanUpAfterFailure(e, channel);
       throw e;
     }
   }

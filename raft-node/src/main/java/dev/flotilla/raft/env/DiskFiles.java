@@ -57,7 +57,7 @@ public final class DiskFiles {
   }
 
   /** Closes a resource, if there is one, without hiding the failure that ended its use. */
-  public static void closeAfter(Exception failure, @Nullable AutoCloseable resource) {
+  public static void cleanUpAfterFailure(Exception failure, @Nullable AutoCloseable resource) {
     try {
       if (resource != null) {
         resource.close();

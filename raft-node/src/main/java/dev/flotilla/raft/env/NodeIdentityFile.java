@@ -157,12 +157,12 @@ public final class NodeIdentityFile {
   }
 
   /** Returns whether the log has been created: from then on, a missing log is a lost log. */
-  public boolean isReady() {
+  public boolean isLogCreated() {
     return ready;
   }
 
   /** Records durably that the log and the replicas' files exist. */
-  public void markReady() throws IOException {
+  public void markLogCreated() throws IOException {
     ready = true;
     write();
   }

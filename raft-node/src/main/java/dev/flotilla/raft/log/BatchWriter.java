@@ -110,7 +110,7 @@ final class BatchWriter {
    */
   void putBase(RecordType type, int group, SnapshotMeta base) throws IOException {
     byte[] membership = MembershipCodec.encode(base.membership());
-    put(type, (byte) 0, group, base.term(), base.index(), base.chain(), membership);
+    put(type, (byte) 0, group, base.term(), base.index(), base.logChecksum(), membership);
   }
 
   void putRemove(int group) throws IOException {
@@ -160,7 +160,7 @@ final class BatchWriter {
         group.group,
         base.term(),
         base.index(),
-        base.chain(),
+        base.logChecksum(),
         payload.array());
   }
 

@@ -30,7 +30,7 @@ final class LogRecovery {
   private final LogIdentity identity;
   private final LogReplay replay = new LogReplay();
   private final List<SegmentScanner> scanners = new ArrayList<>();
-  private final List<Segment> kept = new ArrayList<>();
+  private final List<Segment> retainedSegments = new ArrayList<>();
 
   private long nextBatch = 1;
   private int previousCrc;
@@ -39,7 +39,7 @@ final class LogRecovery {
    * The records of the last sync, without checkpoints. The following fields describe its first
    * batch: number, file position and previous checksum.
    */
-  private final List<HeldRecord> held = new ArrayList<>();
+  private final List<LocatedRecord> held = new ArrayList<>();
 
   private long heldNumber = 1;
   private long heldPosition = LogFormat.SEGMENT_HEADER_BYTES;
@@ -51,7 +51,7 @@ final class LogRecovery {
     this.identity = identity;
   }
 
-  record HeldRecord(Record record, String path, long location) {}
+  record LocatedRecord(Record record, String path, long location) {}
 
   void run() throws IOException {
     LogRepair.finishReplacing(disk, directory);
@@ -74,7 +74,7 @@ final class LogRecovery {
   }
 
   /** Returns the records of the last sync, in order, to be written again and applied. */
-  List<HeldRecord> held() {
+  List<LocatedRecord> lastSyncRecords() {
     return held;
   }
 
@@ -92,7 +92,7 @@ final class LogRecovery {
   }
 
   long nextSequence() {
-    return kept.isEmpty() ? 1 : scanners.getLast().segment().sequence + 1;
+    return retainedSegments.isEmpty() ? 1 : scanners.getLast().segment().sequence + 1;
   }
 
   /**
@@ -104,23 +104,23 @@ final class LogRecovery {
   List<Segment> dropMovedTail() throws IOException {
     for (int i = scanners.size() - 1; i >= 0; i--) {
       Segment segment = scanners.get(i).segment();
-      if (!kept.contains(segment)) {
+      if (!retainedSegments.contains(segment)) {
         delete(segment);
       }
     }
-    if (!kept.isEmpty()) {
-      Segment last = kept.removeLast();
+    if (!retainedSegments.isEmpty()) {
+      Segment last = retainedSegments.removeLast();
       if (heldPosition == LogFormat.SEGMENT_HEADER_BYTES) {
         delete(last);
       } else {
-        kept.add(truncate(last, heldPosition));
+        retainedSegments.add(truncate(last, heldPosition));
       }
     }
-    return kept;
+    return retainedSegments;
   }
 
   void close(Exception cause) {
-    scanners.forEach(scanner -> DiskFiles.closeAfter(cause, scanner.segment().file));
+    scanners.forEach(scanner -> DiskFiles.cleanUpAfterFailure(cause, scanner.segment().file));
   }
 
   private void deleteUnfinished() throws IOException {
@@ -163,13 +163,13 @@ final class LogRecovery {
         return;
       }
       if (first.number() < limit) {
-        if (kept.isEmpty()) {
+        if (retainedSegments.isEmpty()) {
           nextBatch = first.number();
           previousCrc = first.previousCrc();
         }
         long end = scanBatches(scanner, limit);
         scanner.segment().setEnd(end);
-        kept.add(scanner.segment());
+        retainedSegments.add(scanner.segment());
         if (nextBatch != limit) {
           failIfSynced(at, end);
           logTornTail(scanner, end);
@@ -230,7 +230,7 @@ final class LogRecovery {
 
   private void replayBatch(Segment segment, Batch batch) throws LogDamagedException {
     if (batch.isFirstOfSync()) {
-      for (HeldRecord durable : held) {
+      for (LocatedRecord durable : held) {
         replay.apply(durable.record(), durable.path(), durable.location());
       }
       held.clear();
@@ -240,7 +240,7 @@ final class LogRecovery {
     }
     // A checkpoint (the summary of all groups at a segment's start) only repeats known state, so it
     // is verified immediately and not held back.
-    for (HeldRecord record : parseRecords(segment, batch)) {
+    for (LocatedRecord record : parseRecords(segment, batch)) {
       if (record.record().isCheckpoint()) {
         replay.apply(record.record(), record.path(), record.location());
       } else {
@@ -251,11 +251,11 @@ final class LogRecovery {
     nextBatch++;
   }
 
-  static List<HeldRecord> parseRecords(Segment segment, Batch batch) throws LogDamagedException {
+  static List<LocatedRecord> parseRecords(Segment segment, Batch batch) throws LogDamagedException {
     int limit = batch.body().remaining();
     ByteBuffer body =
         ByteBuffer.allocate(limit).put(batch.body()).flip().order(ByteOrder.LITTLE_ENDIAN);
-    List<HeldRecord> records = new ArrayList<>();
+    List<LocatedRecord> records = new ArrayList<>();
     int at = 0;
     while (at < limit) {
       long offset = batch.position() + LogFormat.BATCH_HEADER_BYTES + at;
@@ -264,7 +264,7 @@ final class LogRecovery {
         throw LogDamagedException.at(
             segment.path, offset, "a record within a valid batch is not valid");
       }
-      records.add(new HeldRecord(record, segment.path, LogPointer.of(segment.sequence, offset)));
+      records.add(new LocatedRecord(record, segment.path, LogPointer.of(segment.sequence, offset)));
       at += record.bytes().remaining();
     }
     return records;

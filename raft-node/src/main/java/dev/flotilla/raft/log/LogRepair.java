@@ -76,7 +76,7 @@ public final class LogRepair implements AutoCloseable {
       repair.classifyGroups();
       return repair;
     } catch (IOException | RuntimeException e) {
-      DiskFiles.closeAfter(e, repair);
+      DiskFiles.cleanUpAfterFailure(e, repair);
       throw e;
     }
   }
@@ -276,7 +276,7 @@ public final class LogRepair implements AutoCloseable {
 
   private static boolean apply(LogReplay replay, Segment segment, Batch batch) {
     try {
-      for (LogRecovery.HeldRecord record : LogRecovery.parseRecords(segment, batch)) {
+      for (LogRecovery.LocatedRecord record : LogRecovery.parseRecords(segment, batch)) {
         replay.apply(record.record(), record.path(), record.location());
       }
       return true;

@@ -58,9 +58,9 @@ final class LogReplay {
   }
 
   /** Copies records to a new segment and applies them with their new locations. */
-  void moveTo(Segment segment, BatchWriter writer, List<LogRecovery.HeldRecord> held)
+  void moveTo(Segment segment, BatchWriter writer, List<LogRecovery.LocatedRecord> records)
       throws IOException {
-    for (LogRecovery.HeldRecord record : held) {
+    for (LogRecovery.LocatedRecord record : records) {
       apply(record.record(), segment.path, writer.copy(record.record()));
     }
   }

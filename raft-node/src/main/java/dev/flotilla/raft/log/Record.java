@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param index the index of an entry or a base, the vote of a hard state, or the number of groups
  *     in a checkpoint
  * @param timestampOrChecksum the timestamp of an entry, or the log checksum at a base ({@link
- *     SnapshotMeta#chain})
+ *     SnapshotMeta#logChecksum})
  * @param bytes the whole record, including its header
  */
 record Record(

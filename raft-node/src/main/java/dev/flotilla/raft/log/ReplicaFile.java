@@ -291,7 +291,7 @@ public final class ReplicaFile implements AutoCloseable {
 
   private static void closeAfter(@Nullable DiskFile[] files, Exception cause) {
     for (DiskFile file : files) {
-      DiskFiles.closeAfter(cause, file);
+      DiskFiles.cleanUpAfterFailure(cause, file);
     }
   }
 }

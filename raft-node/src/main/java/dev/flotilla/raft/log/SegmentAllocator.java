@@ -28,7 +28,7 @@ final class SegmentAllocator {
   /** Whether the last preparation failed and was logged. Used by background tasks only. */
   private boolean failureLogged;
 
-  private @Nullable CompletableFuture<Optional<Segment>> preparing;
+  private @Nullable CompletableFuture<Optional<Segment>> nextSegment;
   private CompletableFuture<Boolean> lastDeletion = CompletableFuture.completedFuture(true);
 
   SegmentAllocator(Disk disk, String directory, LogIdentity identity, BackgroundWork background) {
@@ -38,22 +38,25 @@ final class SegmentAllocator {
     this.background = background;
   }
 
-  /** Creates a segment synchronously and durably, zero-filled up to {@code allocated} bytes. */
-  Segment create(long sequence, long allocated) throws IOException {
+  /**
+   * Creates a segment synchronously and durably, zero-filled up to {@code allocatedBytes} bytes.
+   */
+  Segment create(long sequence, long allocatedBytes) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
-    return publish(path, stage(path, sequence, allocated, ZeroFill.PAGES), sequence, allocated);
+    return publish(
+        path, stage(path, sequence, allocatedBytes, ZeroFill.PAGES), sequence, allocatedBytes);
   }
 
   /** Starts to create a segment, unless one is being created or waits to be taken. */
-  void prepare(long sequence, long allocated, ZeroFill zeroFill) {
-    if (preparing != null) {
+  void prepare(long sequence, long allocatedBytes, ZeroFill zeroFill) {
+    if (nextSegment != null) {
       return;
     }
     CompletableFuture<Optional<Segment>> promise = new CompletableFuture<>();
-    preparing = promise;
+    nextSegment = promise;
     background.submit(() -> {
       try {
-        promise.complete(tryCreate(sequence, allocated, zeroFill));
+        promise.complete(tryCreate(sequence, allocatedBytes, zeroFill));
       } catch (IOException e) {
         recordFailure("the next segment could not be made", e);
         promise.complete(Optional.empty());
@@ -75,11 +78,11 @@ final class SegmentAllocator {
    */
   Optional<Segment> take(boolean wait) throws IOException {
     checkFailure();
-    CompletableFuture<Optional<Segment>> promise = preparing;
+    CompletableFuture<Optional<Segment>> promise = nextSegment;
     if (promise == null || !(wait || promise.isDone())) {
       return Optional.empty();
     }
-    preparing = null;
+    nextSegment = null;
     Optional<Segment> created;
     try {
       created = promise.join();
@@ -147,7 +150,7 @@ final class SegmentAllocator {
   /** Waits for background work, and closes a segment that was never taken. */
   void close() throws IOException {
     lastDeletion.join();
-    CompletableFuture<Optional<Segment>> promise = preparing;
+    CompletableFuture<Optional<Segment>> promise = nextSegment;
     if (promise != null) {
       Optional<Segment> untaken = promise.exceptionally(e -> Optional.empty()).join();
       if (untaken.isPresent()) {
@@ -160,12 +163,12 @@ final class SegmentAllocator {
    * Creates a segment, or returns empty if writing it fails. That failure is harmless, because the
    * log continues in the current segment.
    */
-  private Optional<Segment> tryCreate(long sequence, long allocated, ZeroFill zeroFill)
+  private Optional<Segment> tryCreate(long sequence, long allocatedBytes, ZeroFill zeroFill)
       throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);
     DiskFile file;
     try {
-      file = stage(path, sequence, allocated, zeroFill);
+      file = stage(path, sequence, allocatedBytes, zeroFill);
     } catch (IOException e) {
       if (!failureLogged) {
         LOG.warn("cannot prepare log segment {}, will try again: {}", path, e.toString());
@@ -173,22 +176,22 @@ final class SegmentAllocator {
       failureLogged = true;
       return Optional.empty();
     }
-    Segment segment = publish(path, file, sequence, allocated);
+    Segment segment = publish(path, file, sequence, allocatedBytes);
     failureLogged = false;
     return Optional.of(segment);
   }
 
-  private DiskFile stage(String path, long sequence, long allocated, ZeroFill zeroFill)
+  private DiskFile stage(String path, long sequence, long allocatedBytes, ZeroFill zeroFill)
       throws IOException {
     String staging = path + LogFormat.STAGING_SUFFIX;
     disk.delete(staging);
     DiskFile file = disk.open(staging, Disk.OpenMode.CREATE_NEW);
     try {
       file.write(0, SegmentHeader.encode(identity, sequence));
-      zeroFill.write(file, LogFormat.SEGMENT_HEADER_BYTES, allocated);
+      zeroFill.write(file, LogFormat.SEGMENT_HEADER_BYTES, allocatedBytes);
       return file;
     } catch (IOException e) {
-      DiskFiles.closeAfter(e, file);
+      DiskFiles.cleanUpAfterFailure(e, file);
       try {
         disk.delete(staging);
       } catch (IOException suppressed) {
@@ -198,17 +201,17 @@ final class SegmentAllocator {
     }
   }
 
-  private Segment publish(String path, DiskFile file, long sequence, long allocated)
+  private Segment publish(String path, DiskFile file, long sequence, long allocatedBytes)
       throws IOException {
     try {
       file.sync();
       disk.rename(path + LogFormat.STAGING_SUFFIX, path);
       disk.syncDirectory(directory);
     } catch (IOException e) {
-      DiskFiles.closeAfter(e, file);
+      DiskFiles.cleanUpAfterFailure(e, file);
       throw e;
     }
     long end = LogFormat.SEGMENT_HEADER_BYTES;
-    return new Segment(sequence, path, file, end, Math.max(allocated, end));
+    return new Segment(sequence, path, file, end, Math.max(allocatedBytes, end));
   }
 }

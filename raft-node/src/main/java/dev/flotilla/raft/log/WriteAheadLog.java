@@ -36,7 +36,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
   private final WalOptions options;
   private final SegmentAllocator allocator;
-  private final ReservedSpace reserved;
+  private final ReservedSpace reservedSpace;
   private final NavigableMap<Long, Segment> segments;
   private final BatchWriter writer;
   private final EntryReader reader;
@@ -60,13 +60,13 @@ public final class WriteAheadLog implements AutoCloseable {
   private WriteAheadLog(
       WalOptions options,
       SegmentAllocator allocator,
-      ReservedSpace reserved,
+      ReservedSpace reservedSpace,
       NavigableMap<Long, Segment> segments,
       BatchWriter writer,
       SortedMap<Integer, GroupState> states) {
     this.options = options;
     this.allocator = allocator;
-    this.reserved = reserved;
+    this.reservedSpace = reservedSpace;
     this.segments = segments;
     this.writer = writer;
     this.states = states;
@@ -107,13 +107,14 @@ public final class WriteAheadLog implements AutoCloseable {
           allocator.create(
               recovery.nextSequence(), Math.min(options.segmentBytes(), FIRST_ALLOCATION_BYTES));
       LogReplay replay = recovery.replay();
-      ReservedSpace reserved = new ReservedSpace(disk, directory, options, background);
+      ReservedSpace reservedSpace = new ReservedSpace(disk, directory, options, background);
       BatchWriter writer =
-          new BatchWriter(options, active, recovery.nextBatch(), recovery.previousCrc(), reserved);
+          new BatchWriter(
+              options, active, recovery.nextBatch(), recovery.previousCrc(), reservedSpace);
       writer.startSegment(active, replay.groups().values());
       // The records of the last sync may exist only in the kernel's cache. So they are moved to the
       // new segment, and their old copy is dropped once that is synced.
-      replay.moveTo(active, writer, recovery.held());
+      replay.moveTo(active, writer, recovery.lastSyncRecords());
       replay.finish(directory);
       unwritten = false;
       writer.sync();
@@ -123,7 +124,7 @@ public final class WriteAheadLog implements AutoCloseable {
       }
       segments.put(active.sequence, active);
       WriteAheadLog log =
-          new WriteAheadLog(options, allocator, reserved, segments, writer, replay.groups());
+          new WriteAheadLog(options, allocator, reservedSpace, segments, writer, replay.groups());
       log.reclaim();
       return log;
     } catch (IOException | RuntimeException e) {
@@ -149,7 +150,7 @@ public final class WriteAheadLog implements AutoCloseable {
    * it; see {@link ReservedSpace}.
    */
   public void reserveSpace() {
-    reserved.request();
+    reservedSpace.request();
   }
 
   public Set<Integer> groups() {
@@ -349,7 +350,7 @@ public final class WriteAheadLog implements AutoCloseable {
   private void rollSegmentIfDue() throws IOException {
     Segment active = writer.segment();
     if (active.end() >= prepareAt) {
-      reserved.reserve();
+      reservedSpace.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;
       allocator.prepare(
           active.sequence + 1, LogFormat.align(options.segmentBytes() + slack), active.zeroFill());

@@ -33,11 +33,11 @@ sealed interface LoopEvent {
   /** Requests the group's leader. The future completes as soon as a leader is known. */
   record LeaderRequested(int group, CompletableFuture<Integer> future) implements LoopEvent {}
 
-  record TransferRequested(
+  record LeaderTransferRequested(
       TransferLeadershipRequest request, CompletableFuture<TransferLeadershipReply> future)
       implements LoopEvent {}
 
-  record ChangeRequested(ChangeMembersRequest request, MemberChangeListener listener)
+  record MemberChangeRequested(ChangeMembersRequest request, MemberChangeListener listener)
       implements LoopEvent {}
 
   record OpenRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}

@@ -117,10 +117,11 @@ final class NodeBackup implements BackupHandler {
   private LogPage readPage(ReadLogRequest request, Applied applied) {
     Replica replica = requireWorkingReplica(request.getGroup());
     long from = request.getFromIndex();
-    long base = replica.status().base().index();
-    if (from <= base) {
+    long compactedIndex = replica.status().base().index();
+    if (from <= compactedIndex) {
       throw refusal(
-          Reason.COMPACTED, "has compacted the log of " + replica.name + " up to " + base);
+          Reason.COMPACTED,
+          "has compacted the log of " + replica.name + " up to " + compactedIndex);
     }
     LogPage.Builder page =
         LogPage.newBuilder().setAppliedIndex(applied.index()).setFromLeader(replica.isLeader());
@@ -159,7 +160,7 @@ final class NodeBackup implements BackupHandler {
   @Override
   public void keepLog(String agent, Map<Integer, Long> archived, long durationMillis) {
     long untilNanos = context.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(durationMillis);
-    context.retention.renew(agent, archived, untilNanos);
+    context.backupRetention.renew(agent, archived, untilNanos);
   }
 
   @Override
@@ -174,7 +175,7 @@ final class NodeBackup implements BackupHandler {
    */
   @Override
   public void showTargets(Map<String, TargetRecord> targets, int clockGroup) {
-    context.retention.setTargets(targets, clockGroup);
+    context.backupRetention.setTargets(targets, clockGroup);
   }
 
   /**
@@ -201,7 +202,7 @@ final class NodeBackup implements BackupHandler {
     return onLoop(
             () -> {
               context.applier.submit(
-                  new ApplierWork.Visit<>(requireWorkingReplica(group).group, action, future));
+                  new ApplierWork.Inspect<>(requireWorkingReplica(group).group, action, future));
               return true;
             })
         .thenCompose(_ -> future);

@@ -66,12 +66,12 @@ public final class NodeLoop {
   private final EventQueue queue;
   private final WriteAheadLog wal;
   private final SortedMap<Integer, Replica> replicas;
-  private final ActiveReplicas active;
+  private final ActiveReplicas activeReplicas;
   private final ReplicaSet replicaSet;
-  private final StatusReport report;
+  private final StatusReport statusReport;
   private final FatalHandler fatal;
   private final LeadershipTransfers transfers = new LeadershipTransfers();
-  private final MembershipChanges changes;
+  private final MembershipChanges membershipChanges;
   private final List<LoopEvent.LeaderRequested> leaderRequests = new ArrayList<>();
   private final PeerSet peerSet;
   private final EventQueue.PassInput input = new EventQueue.PassInput();
@@ -100,11 +100,11 @@ public final class NodeLoop {
     this.queue = queue;
     this.replicaSet = replicaSet;
     this.replicas = replicaSet.open;
-    this.active = context.active;
-    this.changes = replicaSet.changes;
+    this.activeReplicas = context.activeReplicas;
+    this.membershipChanges = replicaSet.membershipChanges;
     this.peerSet = replicaSet.peers;
     this.wal = wal;
-    this.report = new StatusReport(context, wal, nodeIncarnation);
+    this.statusReport = new StatusReport(context, wal, nodeIncarnation);
     this.fatal = fatal;
     this.nextWalCheckNanos = context.nowNanos;
     quietCheckNanos = nextWalCheckNanos + QUIET_NANOS;
@@ -149,16 +149,17 @@ public final class NodeLoop {
       input.applyEvents.forEach(this::handle);
       handleEvents();
       input.peers.forEach(this::receive);
-      active.addDue(context.nowNanos);
-      active.forEach(Replica::tick);
+      activeReplicas.addDue(context.nowNanos);
+      activeReplicas.forEach(Replica::tick);
       dispatchCalls();
-      active.forEach(Replica::proposeWake);
-      changes.advance();
+      activeReplicas.forEach(Replica::proposeScheduledCommand);
+      membershipChanges.advance();
       sendKeepAlives();
       syncAndSend();
       sealIfIdle();
-      peerSet.refresh(replicas.values(), active, changes.awaitedNodes(), context.nowNanos);
-      active.forEach(replica -> {
+      peerSet.refresh(
+          replicas.values(), activeReplicas, membershipChanges.awaitedNodes(), context.nowNanos);
+      activeReplicas.forEach(replica -> {
         replica.submitCommitted();
         replica.compaction.startIfDue();
       });
@@ -190,7 +191,7 @@ public final class NodeLoop {
   private void handleEvents() {
     while (!input.events.isEmpty()) {
       // These events are rare and may affect any replica, so this pass visits all replicas.
-      active.addAll();
+      activeReplicas.addAll();
       handle(input.events.getFirst());
       input.events.removeFirst();
     }
@@ -223,10 +224,10 @@ public final class NodeLoop {
       case LoopEvent.PeerDisconnected disconnected -> peerDisconnected(disconnected.node());
       case LoopEvent.StatusRequested requested -> status(requested);
       case LoopEvent.LeaderRequested requested -> leaderRequests.add(requested);
-      case LoopEvent.TransferRequested requested ->
+      case LoopEvent.LeaderTransferRequested requested ->
           transfers.start(requested.request(), requested.future(), replicas, context.nowNanos);
-      case LoopEvent.ChangeRequested requested ->
-          changes.start(requested.request(), requested.listener(), replicas);
+      case LoopEvent.MemberChangeRequested requested ->
+          membershipChanges.start(requested.request(), requested.listener(), replicas);
       case LoopEvent.OpenRequested requested -> replicaSet.open(requested.spec(), requested.done());
       case LoopEvent.DeleteRequested requested ->
           replicaSet.delete(requested.group(), requested.incarnation(), requested.done());
@@ -287,9 +288,9 @@ public final class NodeLoop {
             call, ErrorCode.ERROR_CODE_UNKNOWN_GROUP, ClientIngress.NOT_HOSTED);
         continue;
       }
-      boolean first = !replica.hasBatched();
+      boolean first = !replica.hasBatchedRequests();
       replica.addRequest(call);
-      if (first && replica.hasBatched()) {
+      if (first && replica.hasBatchedRequests()) {
         replicasWithRequests.add(replica);
       }
     }
@@ -300,7 +301,7 @@ public final class NodeLoop {
     for (Replica replica : replicas.values()) {
       if (replica.hasMember(node)) {
         // If the leader is lost, a node whose JVM is less warmed up lets the others campaign first.
-        replica.step(new Input.PeerUnreachable(node, context.isColderThan(node)));
+        replica.step(new Input.PeerUnreachable(node, context.isLessWarmedUpThan(node)));
       }
     }
   }
@@ -324,7 +325,7 @@ public final class NodeLoop {
     for (int syncs = 0; wal.isDirty() && syncs < MAX_SYNCS_PER_PASS; syncs++) {
       context.peers.sendImmediate();
       sync();
-      active.forEach(Replica::onDurable);
+      activeReplicas.forEach(Replica::onDurable);
     }
     if (wal.isDirty()) {
       context.peers.sendImmediate();
@@ -345,7 +346,7 @@ public final class NodeLoop {
 
   private void sync() {
     long startedNanos = context.clock.nanoTime();
-    active.forEach(Replica::persistHardState);
+    activeReplicas.forEach(Replica::persistHardState);
     try {
       wal.sync();
     } catch (IOException e) {
@@ -393,7 +394,9 @@ public final class NodeLoop {
     if (size <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {
       return;
     }
-    replicas.values().forEach(replica -> replica.compaction.dropRetentionIfNeeded(size - limit));
+    replicas
+        .values()
+        .forEach(replica -> replica.compaction.dropBackupRetentionIfNeeded(size - limit));
     Optional<Integer> holder = wal.groupHoldingOldestSegment();
     if (holder.isPresent() && replicas.containsKey(holder.get())) {
       replica(holder.get()).compaction.startNow(size > limit);
@@ -406,7 +409,7 @@ public final class NodeLoop {
 
   private void status(LoopEvent.StatusRequested requested) {
     NodeStatus.Builder status =
-        report.build(
+        statusReport.build(
             requested.groups() == null ? replicas.values() : hostedReplicas(requested.groups()));
     if (requested.stateHash()) {
       context.applier.submit(new ApplierWork.Status(status, requested.future()));
@@ -441,16 +444,16 @@ public final class NodeLoop {
   }
 
   private long nanosToNextPass() {
-    long deadline = active.endPass(!wal.isDirty());
+    long deadline = activeReplicas.endPass(!wal.isDirty());
     if (wal.isDirty() || !queue.isEmpty()) {
       return 0;
     }
     deadline = Math.min(deadline, transfers.nextDeadlineNanos());
-    deadline = Math.min(deadline, changes.nextDeadlineNanos());
+    deadline = Math.min(deadline, membershipChanges.nextDeadlineNanos());
     if (wal.isUnsealed()) {
       deadline = Math.min(deadline, sealNanos);
     }
-    if (active.anyQuiescent()) {
+    if (activeReplicas.anyQuiescent()) {
       deadline = Math.min(deadline, keepAliveNanos);
     }
     if (drain != null) {
@@ -490,7 +493,7 @@ public final class NodeLoop {
     leaderRequests.forEach(requested -> refuse(requested, message));
     leaderRequests.clear();
     transfers.close();
-    changes.close();
+    membershipChanges.close();
     replicaSet.abandon(message);
     if (drain != null) {
       drain.finish();
@@ -501,7 +504,7 @@ public final class NodeLoop {
   private static void refuse(LoopEvent event, String message) {
     IllegalStateException stopped = new IllegalStateException(message);
     switch (event) {
-      case LoopEvent.ChangeRequested requested -> {
+      case LoopEvent.MemberChangeRequested requested -> {
         try {
           requested.listener().progress(MembershipChanges.refusal(message));
         } catch (RuntimeException e) {
@@ -511,7 +514,7 @@ public final class NodeLoop {
       }
       case LoopEvent.StatusRequested requested -> requested.future().completeExceptionally(stopped);
       case LoopEvent.LeaderRequested requested -> requested.future().completeExceptionally(stopped);
-      case LoopEvent.TransferRequested requested ->
+      case LoopEvent.LeaderTransferRequested requested ->
           requested.future().completeExceptionally(stopped);
       case LoopEvent.DrainRequested requested -> requested.done().completeExceptionally(stopped);
       case LoopEvent.SeedBootstrapRequested requested ->

@@ -108,7 +108,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     replicas = new ReplicaSet(context, queue, wal, onDisk, opener);
     recovered.forEach(replicas::add);
     loop = new NodeLoop(context, queue, wal, replicas, incarnation, fatal);
-    ingress = new ClientIngress(limits, replicas.accepting, env.clock(), queue, metrics);
+    ingress = new ClientIngress(limits, replicas.acceptingGroups, env.clock(), queue, metrics);
     backup = new NodeBackup(context, queue, replicas.open);
     receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
   }
@@ -195,7 +195,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
 
   @Override
   public SortedSet<Integer> storedGroups() {
-    return new TreeSet<>(replicas.stored);
+    return new TreeSet<>(replicas.storedGroups);
   }
 
   @Override
@@ -216,7 +216,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   @Override
   public boolean isEmpty() {
     return !replicas.hasHistory
-        && replicas.accepting.keySet().containsAll(replicas.stored)
+        && replicas.acceptingGroups.keySet().containsAll(replicas.storedGroups)
         && metrics.groups().values().stream().allMatch(group -> group.leaderChanges.get() == 0);
   }
 
@@ -279,12 +279,12 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   @Override
   public CompletableFuture<TransferLeadershipReply> transferLeadership(
       TransferLeadershipRequest request) {
-    return enqueue(future -> new LoopEvent.TransferRequested(request, future));
+    return enqueue(future -> new LoopEvent.LeaderTransferRequested(request, future));
   }
 
   @Override
   public void changeMembers(ChangeMembersRequest request, MemberChangeListener listener) {
-    if (!queue.offerAdmin(new LoopEvent.ChangeRequested(request, listener))) {
+    if (!queue.offerAdmin(new LoopEvent.MemberChangeRequested(request, listener))) {
       listener.progress(
           MembershipChanges.refusal(options.name() + " has stopped or is overloaded"));
     }

@@ -28,8 +28,8 @@ final class PeerSet {
 
   private SortedMap<Integer, String> connected = new TreeMap<>();
   private SortedMap<Integer, String> needed = new TreeMap<>();
-  private Set<Integer> awaited = Set.of();
-  private boolean first = true;
+  private Set<Integer> awaitedNodes = Set.of();
+  private boolean firstRefresh = true;
   private boolean invalid;
 
   PeerSet(int self, NodeAddresses addresses, Transport transport) {
@@ -56,8 +56,8 @@ final class PeerSet {
   void refresh(
       Collection<Replica> replicas, ActiveReplicas active, Set<Integer> awaitedNow, long nowNanos) {
     active.forEach(replica -> invalid |= replica.members.takeChanged());
-    boolean stale = first || invalid || !awaitedNow.equals(awaited);
-    awaited = awaitedNow;
+    boolean stale = firstRefresh || invalid || !awaitedNow.equals(awaitedNodes);
+    awaitedNodes = awaitedNow;
     invalid = false;
     if (stale) {
       needed = computeNeeded(replicas);
@@ -74,8 +74,8 @@ final class PeerSet {
       }
     });
     leaving.keySet().removeIf(node -> needed.containsKey(node) || !next.containsKey(node));
-    if (first || !next.equals(connected)) {
-      first = false;
+    if (firstRefresh || !next.equals(connected)) {
+      firstRefresh = false;
       connected = next;
       transport.connect(new TreeMap<>(next));
     }
@@ -99,7 +99,7 @@ final class PeerSet {
         addresses.all().forEach(nodes::putIfAbsent);
       }
     }
-    for (int node : awaited) {
+    for (int node : awaitedNodes) {
       String address = addresses.resolve(node, "");
       if (!address.isEmpty()) {
         nodes.putIfAbsent(node, address);

@@ -109,7 +109,7 @@ final class ReplicaCopier {
 
   private void checkpoint() {
     CompletableFuture<Boolean> taken = new CompletableFuture<>();
-    context.applier.submit(new ApplierWork.Visit<>(replica.group, this::checkpoint, taken));
+    context.applier.submit(new ApplierWork.Inspect<>(replica.group, this::checkpoint, taken));
     var _ =
         taken.whenComplete((_, failure) -> {
           if (failure == null) {

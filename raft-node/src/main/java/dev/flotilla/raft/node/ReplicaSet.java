@@ -55,14 +55,14 @@ final class ReplicaSet {
   }
 
   final SortedMap<Integer, Replica> open = new TreeMap<>();
-  final MembershipChanges changes;
+  final MembershipChanges membershipChanges;
   final PeerSet peers;
 
   /** The groups that accept client requests. Read by the transport's threads. */
-  final Map<Integer, ClientIngress.Group> accepting = new ConcurrentHashMap<>();
+  final Map<Integer, ClientIngress.Group> acceptingGroups = new ConcurrentHashMap<>();
 
   /** The groups with data on this node, open or not. Read by any thread. */
-  final Set<Integer> stored = ConcurrentHashMap.newKeySet();
+  final Set<Integer> storedGroups = ConcurrentHashMap.newKeySet();
 
   /** Whether any replica had a term above 0 when it was opened. Read by any thread. */
   volatile boolean hasHistory;
@@ -76,7 +76,7 @@ final class ReplicaSet {
   /**
    * The future of the open or delete operation in progress, of which each group has at most one.
    */
-  private final Map<Integer, CompletableFuture<Boolean>> running = new TreeMap<>();
+  private final Map<Integer, CompletableFuture<Boolean>> pendingOperations = new TreeMap<>();
 
   private final Map<Integer, ReplicaOpening> openings = new TreeMap<>();
 
@@ -103,10 +103,10 @@ final class ReplicaSet {
     this.queue = queue;
     this.wal = wal;
     this.opener = opener;
-    this.changes = new MembershipChanges(context);
+    this.membershipChanges = new MembershipChanges(context);
     this.peers = new PeerSet(context.options.node(), context.addresses, context.env.transport());
-    stored.addAll(onDisk);
-    stored.addAll(wal.groups());
+    storedGroups.addAll(onDisk);
+    storedGroups.addAll(wal.groups());
   }
 
   void add(RecoveredReplica replica) {
@@ -116,16 +116,16 @@ final class ReplicaSet {
     // reads the state machine's position.
     Replica opened = new Replica(context, replica);
     open.put(group, opened);
-    context.active.reset(open.values());
+    context.activeReplicas.reset(open.values());
     specs.put(group, spec);
     if (replica.log().hardState().term() > 0) {
       hasHistory = true;
     }
-    stored.add(group);
+    storedGroups.add(group);
     context.applier.submit(new ApplierWork.Open(replica.stateMachine()));
     context.snapshots.exchange().register(group, replica.snapshots());
     context.metrics.add(group, replica.stateMachine().metrics);
-    accepting.put(
+    acceptingGroups.put(
         group,
         new ClientIngress.Group(
             spec.maxCommandBytes(),
@@ -139,7 +139,7 @@ final class ReplicaSet {
     int group = spec.group();
     boolean isOpen = open.containsKey(group);
     if ((isOpen && !(spec.isNew() && awaitsBootstrap(group)))
-        || running.putIfAbsent(group, done) != null) {
+        || pendingOperations.putIfAbsent(group, done) != null) {
       done.complete(false);
     } else if (isOpen) {
       close(group, () -> prepare(spec));
@@ -163,14 +163,14 @@ final class ReplicaSet {
       isEmpty =
           replica != null
               ? replica.status().lastIndex() == 0
-              : !stored.contains(group)
+              : !storedGroups.contains(group)
                   || partlyDeleted.contains(group)
                   || Seeds.committedGroups(disk).contains(group);
     } catch (IOException e) {
       done.completeExceptionally(e);
       return;
     }
-    if (!isEmpty || running.putIfAbsent(group, done) != null) {
+    if (!isEmpty || pendingOperations.putIfAbsent(group, done) != null) {
       done.complete(false);
       return;
     }
@@ -188,7 +188,7 @@ final class ReplicaSet {
     int group = spec.group();
     ReplicaOpening opening = opener.apply(spec);
     openings.put(group, opening);
-    stored.add(group);
+    storedGroups.add(group);
     runInBackground(
         group,
         opening::prepare,
@@ -220,7 +220,8 @@ final class ReplicaSet {
   void bootstrap(CompletableFuture<Boolean> done) {
     List<ReplicaSpec> waiting =
         specs.values().stream()
-            .filter(spec -> !running.containsKey(spec.group()) && awaitsBootstrap(spec.group()))
+            .filter(spec ->
+                !pendingOperations.containsKey(spec.group()) && awaitsBootstrap(spec.group()))
             .map(ReplicaSpec::asNew)
             .toList();
     if (waiting.isEmpty()) {
@@ -264,9 +265,9 @@ final class ReplicaSet {
     Replica replica = open.get(group);
     boolean matches =
         incarnation == 0
-            ? stored.contains(group)
+            ? storedGroups.contains(group)
             : replica != null && replica.directory.identity().incarnation() == incarnation;
-    if (!matches || running.putIfAbsent(group, done) != null) {
+    if (!matches || pendingOperations.putIfAbsent(group, done) != null) {
       done.complete(false);
       return;
     }
@@ -284,12 +285,12 @@ final class ReplicaSet {
 
   private void close(int group, Step then) {
     Replica replica = Objects.requireNonNull(open.remove(group));
-    context.active.reset(open.values());
+    context.activeReplicas.reset(open.values());
     specs.remove(group);
-    accepting.remove(group);
+    acceptingGroups.remove(group);
     context.metrics.remove(group);
     peers.invalidate();
-    changes.close(group);
+    membershipChanges.close(group);
     replica.close(ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node has closed its replica");
     try {
       replica.persistHardState();
@@ -316,7 +317,7 @@ final class ReplicaSet {
     Step erased =
         () -> {
           partlyDeleted.remove(group);
-          stored.remove(group);
+          storedGroups.remove(group);
           then.run();
         };
     runInBackground(
@@ -361,7 +362,7 @@ final class ReplicaSet {
   }
 
   private void succeed(int group) {
-    Objects.requireNonNull(running.remove(group)).complete(true);
+    Objects.requireNonNull(pendingOperations.remove(group)).complete(true);
   }
 
   /**
@@ -370,7 +371,7 @@ final class ReplicaSet {
    */
   private void fail(int group, Exception cause) {
     openings.remove(group);
-    Objects.requireNonNull(running.remove(group)).completeExceptionally(cause);
+    Objects.requireNonNull(pendingOperations.remove(group)).completeExceptionally(cause);
     boolean io =
         cause instanceof IOException
             || cause instanceof UncheckedIOException
@@ -384,8 +385,8 @@ final class ReplicaSet {
 
   /** Fails the operations in progress, because the event loop has stopped. */
   void abandon(String message) {
-    List<CompletableFuture<Boolean>> all = List.copyOf(running.values());
-    running.clear();
+    List<CompletableFuture<Boolean>> all = List.copyOf(pendingOperations.values());
+    pendingOperations.clear();
     all.forEach(done -> done.completeExceptionally(new IllegalStateException(message)));
   }
 

@@ -59,7 +59,7 @@ final class StatusReport {
             .setDiskTotalBytes(context.disk.totalBytes())
             .setDiskFull(context.disk.isFull(context.nowNanos))
             .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
-    context.retention.status(replicas, context.clock).ifPresent(status::setBackup);
+    context.backupRetention.status(replicas, context.clock).ifPresent(status::setBackup);
     for (Replica replica : replicas) {
       status.addReplicas(build(replica));
     }
@@ -95,14 +95,14 @@ final class StatusReport {
             .setMembershipTerm(core.membershipTerm())
             // Settled means committed and not joint.
             .setMembershipSettled(core.membershipSettled())
-            .setOutOfService(replica.outOfService().orElse(""))
+            .setOutOfService(replica.outOfServiceReason().orElse(""))
             // The group's replicated wall clock is read through the component that takes consistent
             // cuts for backups. This is its lead over the voters' own clocks.
             .setTimeAheadMillis(replica.cuts.timeAheadMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());
     // The locks and decision records of unfinished two-phase commits.
-    StateMachine.Unfinished unfinished = replica.unfinished();
+    StateMachine.Unfinished unfinished = replica.unfinishedTransactions();
     status.setLocks(unfinished.locks()).setDecisions(unfinished.decisions());
     // A follower may still have a lock that its leader has resolved long ago.
     if (unfinished.lockedSinceMillis() > 0 && status.getRole() == Role.ROLE_LEADER) {

@@ -111,10 +111,10 @@ public final class NodeRecovery {
     WriteAheadLog wal = null;
     try {
       Seeds.clean(disk);
-      wal = walRecovery.open(identity.isReady(), background);
+      wal = walRecovery.open(identity.isLogCreated(), background);
       wal.sync();
-      if (!identity.isReady()) {
-        identity.markReady();
+      if (!identity.isLogCreated()) {
+        identity.markLogCreated();
       }
       for (ReplicaSpec spec : specs) {
         ReplicaDirectory directory = walRecovery.directory(spec.group());
@@ -142,10 +142,10 @@ public final class NodeRecovery {
           fatal);
     } catch (IOException | RuntimeException e) {
       for (RecoveredReplica group : recovered) {
-        DiskFiles.closeAfter(e, group.stateMachine().machine);
+        DiskFiles.cleanUpAfterFailure(e, group.stateMachine().machine);
       }
       walRecovery.closeAfter(e);
-      DiskFiles.closeAfter(e, wal);
+      DiskFiles.cleanUpAfterFailure(e, wal);
       throw e;
     }
   }
@@ -172,7 +172,7 @@ public final class NodeRecovery {
             machine, Seeds.checkpointPath(spec.group()), seed.get(), directory.name());
       }
     } catch (IOException | RuntimeException e) {
-      DiskFiles.closeAfter(e, machine);
+      DiskFiles.cleanUpAfterFailure(e, machine);
       throw e;
     }
     return new State(store, machine);
@@ -185,10 +185,10 @@ public final class NodeRecovery {
     StateMachine machine = state.machine();
     SnapshotStore store = state.snapshots();
     try {
-      GroupLog stored = wal.group(spec.group()).orElseThrow();
-      new StateRecovery(spec, directory, stored, store, options.node()).reconcile(machine);
+      GroupLog groupLog = wal.group(spec.group()).orElseThrow();
+      new StateRecovery(spec, directory, groupLog, store, options.node()).reconcile(machine);
       AppliedPosition applied = machine.applied();
-      Membership membership = stored.membershipAt(applied.index());
+      Membership membership = groupLog.membershipAt(applied.index());
       ReplicaIdentity identity = directory.identity();
       // A replica that replaces a lost one has rejoined once the membership records its
       // incarnation.
@@ -202,17 +202,17 @@ public final class NodeRecovery {
           spec.name(),
           Long.toHexString(identity.incarnation()),
           directory.isRejoining() ? " rejoining" : "",
-          stored.hardState().term(),
-          stored.base().index() + 1,
-          stored.lastIndex(),
+          groupLog.hardState().term(),
+          groupLog.base().index() + 1,
+          groupLog.lastIndex(),
           applied.index());
       InflightLimit.Share inflight = inflightLimit.newShare();
       GroupMetrics groupMetrics = new GroupMetrics(inflight::requests);
       StateMachineHandle handle =
           new StateMachineHandle(spec.group(), spec.name(), machine, groupMetrics);
-      return new RecoveredReplica(spec, directory, stored, store, handle, inflight);
+      return new RecoveredReplica(spec, directory, groupLog, store, handle, inflight);
     } catch (IOException | RuntimeException e) {
-      DiskFiles.closeAfter(e, machine);
+      DiskFiles.cleanUpAfterFailure(e, machine);
       throw e;
     }
   }
@@ -268,7 +268,7 @@ public final class NodeRecovery {
     @Override
     public void abandon(Exception cause) {
       if (state != null) {
-        DiskFiles.closeAfter(cause, state.machine());
+        DiskFiles.cleanUpAfterFailure(cause, state.machine());
         state = null;
       }
       walRecovery.closeAfter(cause);

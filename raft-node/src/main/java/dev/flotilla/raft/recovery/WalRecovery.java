@@ -99,7 +99,7 @@ final class WalRecovery {
       closeUnusedDirectories();
       return wal;
     } catch (IOException | RuntimeException e) {
-      DiskFiles.closeAfter(e, wal);
+      DiskFiles.cleanUpAfterFailure(e, wal);
       throw e;
     }
   }
@@ -173,7 +173,7 @@ final class WalRecovery {
   }
 
   void closeAfter(Exception cause) {
-    directories.values().forEach(directory -> DiskFiles.closeAfter(cause, directory));
+    directories.values().forEach(directory -> DiskFiles.cleanUpAfterFailure(cause, directory));
     directories.clear();
   }
 

@@ -62,9 +62,9 @@ final class ApplyQueue {
   private final NavigableMap<Long, CompletableFuture<OptionalLong>> hashes = new TreeMap<>();
 
   /** The last entry that is committed and durable. */
-  private long targetIndex;
+  private long durableCommitIndex;
 
-  /** The last entry submitted to the applier; never above {@link #targetIndex}. */
+  /** The last entry submitted to the applier; never above {@link #durableCommitIndex}. */
   private long submittedIndex;
 
   private long submittedBytes;
@@ -90,8 +90,8 @@ final class ApplyQueue {
     this.leaderClock = leaderClock;
     this.windowBytes =
         Math.clamp(context.options.raft().maxCachedBytes(), Applier.PAGE_BYTES, MAX_WINDOW_BYTES);
-    this.applied = stateMachine.published;
-    this.targetIndex = applied.index();
+    this.applied = stateMachine.reportedPosition;
+    this.durableCommitIndex = applied.index();
     this.submittedIndex = applied.index();
   }
 
@@ -99,8 +99,8 @@ final class ApplyQueue {
     return applied;
   }
 
-  long targetIndex() {
-    return targetIndex;
+  long durableCommitIndex() {
+    return durableCommitIndex;
   }
 
   /**
@@ -114,12 +114,13 @@ final class ApplyQueue {
    */
   SnapshotMeta baseAt(AppliedPosition position) {
     long index = position.index();
-    return new SnapshotMeta(index, position.term(), core.chainAt(index), core.membershipAt(index));
+    return new SnapshotMeta(
+        index, position.term(), core.checksumAt(index), core.membershipAt(index));
   }
 
   /** Records that entries up to {@code index} are committed and durable. */
-  void extend(long index) {
-    targetIndex = Math.max(targetIndex, index);
+  void onCommitted(long index) {
+    durableCommitIndex = Math.max(durableCommitIndex, index);
   }
 
   void addRead(PendingReads.Batch batch, Effect.ReadReady ready) {
@@ -148,7 +149,7 @@ final class ApplyQueue {
    * {@code base}.
    */
   void install(SnapshotMeta base) {
-    targetIndex = base.index();
+    durableCommitIndex = base.index();
     submittedIndex = base.index();
     installing = new PendingInstall(base, offeredDirectory);
     abandonHashes();
@@ -170,7 +171,7 @@ final class ApplyQueue {
   }
 
   private long windowEnd() {
-    return Math.min(targetIndex, applied.index() + WINDOW_ENTRIES);
+    return Math.min(durableCommitIndex, applied.index() + WINDOW_ENTRIES);
   }
 
   /** Returns the next entries to submit, see {@link RaftCore#entries}. */
@@ -183,7 +184,7 @@ final class ApplyQueue {
    * Returns the state hash at exactly this applied index. The result is empty if the state is
    * already past the index or the hash cannot be computed.
    */
-  CompletableFuture<OptionalLong> hashAt(long index) {
+  CompletableFuture<OptionalLong> stateHashAt(long index) {
     var hash = hashes.computeIfAbsent(index, _ -> new CompletableFuture<>());
     submitHashes();
     return hash;
@@ -196,7 +197,7 @@ final class ApplyQueue {
       var _ =
           hash.exceptionally(_ -> OptionalLong.empty()).thenAccept(request.getValue()::complete);
       context.applier.submit(
-          new ApplierWork.Visit<>(
+          new ApplierWork.Inspect<>(
               stateMachine.group,
               machine ->
                   machine.applied().index() == request.getKey()
@@ -254,11 +255,11 @@ final class ApplyQueue {
   }
 
   boolean isBehind() {
-    return submittedIndex < targetIndex;
+    return submittedIndex < durableCommitIndex;
   }
 
   /** Returns whether every committed entry is applied. */
   boolean isDone() {
-    return submittedIndex == targetIndex && applied.index() >= submittedIndex;
+    return submittedIndex == durableCommitIndex && applied.index() >= submittedIndex;
   }
 }

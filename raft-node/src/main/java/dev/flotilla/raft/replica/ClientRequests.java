@@ -74,7 +74,7 @@ final class ClientRequests {
   private Reply staleReadHint = Reply.getDefaultInstance();
 
   /** The latest time used by an answered read. */
-  private long confirmedMillis;
+  private long lastReadMillis;
 
   /** Whether the disk has space to apply committed entries. */
   private boolean hasSpace = true;
@@ -250,7 +250,7 @@ final class ClientRequests {
    */
   private long leaseMillis() {
     long maxAgeMillis = 2 * context.options.raft().electionTimeoutMinNanos() / NANOS_PER_MILLI;
-    return Math.max(confirmedMillis, leaderClock.millis() - maxAgeMillis);
+    return Math.max(lastReadMillis, leaderClock.millis() - maxAgeMillis);
   }
 
   /**
@@ -297,7 +297,7 @@ final class ClientRequests {
 
   PendingReads.Batch takeRead(Effect.ReadReady ready) {
     PendingReads.Batch batch = reads.take(ready.readId());
-    confirmedMillis = Math.max(confirmedMillis, batch.groupMillis());
+    lastReadMillis = Math.max(lastReadMillis, batch.groupMillis());
     return batch;
   }
 

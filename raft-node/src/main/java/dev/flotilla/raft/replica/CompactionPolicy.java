@@ -28,7 +28,7 @@ final class CompactionPolicy {
 
   private final long compactBytes;
   private final long compactEntries;
-  private final long keepBytes;
+  private final long followerReserveBytes;
 
   /** The number of entries applied since the last flush for compaction. */
   private long entries;
@@ -53,7 +53,7 @@ final class CompactionPolicy {
     notBeforeNanos = nowNanos;
     compactBytes = limits.compactBytes();
     compactEntries = limits.compactEntries();
-    keepBytes = limits.keepBytes();
+    followerReserveBytes = limits.keepBytes();
     entries = log.lastIndex() - log.base().index();
     bytes = log.sizeBytes();
   }
@@ -151,11 +151,11 @@ final class CompactionPolicy {
       return flushedIndex;
     }
     long entryCount = log.lastIndex() - log.base().index();
-    if (entryCount <= 0 || keepBytes <= 0) {
+    if (entryCount <= 0 || followerReserveBytes <= 0) {
       return flushedIndex;
     }
     // Entries differ in size; the mean is accurate enough for a reserve.
     long meanBytes = Math.max(1, log.sizeBytes() / entryCount);
-    return Math.min(flushedIndex, log.lastIndex() - keepBytes / meanBytes);
+    return Math.min(flushedIndex, log.lastIndex() - followerReserveBytes / meanBytes);
   }
 }

@@ -9,7 +9,9 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
  * @param keepAlive whether the batch replaces the heartbeats of all idle groups
  */
 public record PeerReport(long wallMillis, boolean diskLow, boolean keepAlive, int uptimeMillis) {
-  public static final PeerReport NONE = new PeerReport(0, false, false, 0);
+  public static final PeerReport NONE =
+      new PeerReport(
+          /* wallMillis= */ 0, /* diskLow= */ false, /* keepAlive= */ false, /* uptimeMillis= */ 0);
 
   /** The cap on the reported uptime, which approximates the JIT warm-up time under load. */
   static final int MAX_UPTIME_MILLIS = 60_000;

@@ -65,7 +65,7 @@ public final class Replica implements Effects {
   private final LeaderClock leaderClock;
   private final ReplicaContext context;
   private final RaftCore core;
-  private final GroupLog stored;
+  private final GroupLog groupLog;
   private final StateMachineHandle stateMachine;
   private final ReplicaSnapshots snapshots;
   private final ApplyQueue applyQueue;
@@ -108,16 +108,16 @@ public final class Replica implements Effects {
     this.events = new ReplicaEvents(context.events, context.options.name(), group, name);
     this.directory = recovered.directory();
     ReplicaIdentity identity = directory.identity();
-    this.stored = recovered.log();
+    this.groupLog = recovered.log();
     this.stateMachine = recovered.stateMachine();
-    long applied = stateMachine.published.index();
+    long applied = stateMachine.reportedPosition.index();
     this.core =
         new RaftCore(
             context.options.node(),
             context.options.raft(),
             context.env.random().stream("raft/g" + group),
             context.env.transport()::wanRttNanos,
-            new RaftCore.Recovered(stored.hardState(), stored, applied, identity),
+            new RaftCore.Recovered(groupLog.hardState(), groupLog, applied, identity),
             context.nowNanos);
     this.members = new ReplicaMembers(context.addresses, core);
     this.metrics = stateMachine.metrics;
@@ -133,7 +133,7 @@ public final class Replica implements Effects {
     this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
     this.transfers = new ReplicaTransfers(context, this);
     this.cuts = new ReplicaCuts(context, this, requests, applyQueue, leaderClock);
-    this.compaction = new ReplicaCompaction(context, this, stored, applyQueue);
+    this.compaction = new ReplicaCompaction(context, this, groupLog, applyQueue);
     this.snapshots = new ReplicaSnapshots(context, group, metrics);
     CoreStatus status = core.status(context.nowNanos);
     this.role = status.role();
@@ -163,7 +163,7 @@ public final class Replica implements Effects {
     return core.status(context.nowNanos);
   }
 
-  public Optional<String> outOfService() {
+  public Optional<String> outOfServiceReason() {
     return stateMachine.machine.outOfService();
   }
 
@@ -171,7 +171,7 @@ public final class Replica implements Effects {
     return stateMachine.machine.size();
   }
 
-  public StateMachine.Unfinished unfinished() {
+  public StateMachine.Unfinished unfinishedTransactions() {
     return stateMachine.machine.unfinished();
   }
 
@@ -182,16 +182,16 @@ public final class Replica implements Effects {
   private List<Entry> entries(long from, long to) {
     List<Entry> entries = new ArrayList<>();
     while (from + entries.size() <= to) {
-      entries.addAll(stored.read(from + entries.size(), to, Applier.PAGE_BYTES));
+      entries.addAll(groupLog.read(from + entries.size(), to, Applier.PAGE_BYTES));
     }
     return entries;
   }
 
   /** Returns as many of the committed entries in {@code from..to} as fit, possibly none. */
   public List<Entry> readCommitted(long from, long to, long maxBytes) {
-    long last = Math.min(to, applyQueue.targetIndex());
+    long last = Math.min(to, applyQueue.durableCommitIndex());
     try {
-      return from > last ? List.of() : stored.read(from, last, maxBytes);
+      return from > last ? List.of() : groupLog.read(from, last, maxBytes);
     } catch (UncheckedIOException e) {
       throw new StorageFailure("reading the log of " + name, e);
     }
@@ -208,7 +208,7 @@ public final class Replica implements Effects {
   // ---------------------------------------------------------------- inputs
 
   public void step(Input input) {
-    context.active.add(this);
+    context.activeReplicas.add(this);
     if (failure != null) {
       return;
     }
@@ -235,11 +235,11 @@ public final class Replica implements Effects {
 
   /** Returns whether the election rate limit allows the core's due timeout to fire now. */
   private boolean mayTick() {
-    if (role == Role.LEADER || !context.active.hasManyReplicas()) {
+    if (role == Role.LEADER || !context.activeReplicas.hasManyReplicas()) {
       return true;
     }
     if (nextElectionNanos < core.nextDeadlineNanos()) {
-      nextElectionNanos = context.elections.reserve(context.nowNanos);
+      nextElectionNanos = context.electionLimiter.reserve(context.nowNanos);
     }
     return context.nowNanos >= nextElectionNanos;
   }
@@ -261,7 +261,7 @@ public final class Replica implements Effects {
   }
 
   public void addRequest(ClientCall call) {
-    context.active.add(this);
+    context.activeReplicas.add(this);
     if (failure != null) {
       requests.refuse(
           call, ErrorCode.ERROR_CODE_REPLICA_FAILED, "this replica stopped: " + failure);
@@ -274,7 +274,7 @@ public final class Replica implements Effects {
   }
 
   /** Returns whether requests of this pass wait for {@link #submitBatched}. */
-  public boolean hasBatched() {
+  public boolean hasBatchedRequests() {
     return requests.hasBatched();
   }
 
@@ -286,7 +286,7 @@ public final class Replica implements Effects {
   }
 
   public void handle(ApplyEvent.OfReplica event) {
-    context.active.add(this);
+    context.activeReplicas.add(this);
     switch (event) {
       case ApplyEvent.Applied applied -> onApplied(applied);
       case ApplyEvent.Flushed flushed ->
@@ -353,8 +353,8 @@ public final class Replica implements Effects {
   }
 
   /** Proposes the command that the state machine has scheduled, if it is due. */
-  public void proposeWake() {
-    if (!mayProposeWake()) {
+  public void proposeScheduledCommand() {
+    if (!mayProposeScheduled()) {
       return;
     }
     Optional<byte[]> command = wake.dueCommand(context.nowNanos, leaderClock.millis());
@@ -372,7 +372,7 @@ public final class Replica implements Effects {
   }
 
   /** Requires an applied entry of this term; until then the log may already hold the command. */
-  private boolean mayProposeWake() {
+  private boolean mayProposeScheduled() {
     return isLeader() && !draining && !requests.isDelaying() && applyQueue.applied().term() == term;
   }
 
@@ -383,17 +383,17 @@ public final class Replica implements Effects {
     rollCalls.publish();
     switch (effect) {
       case Effect.Append append -> {
-        stored.append(append.entries());
+        groupLog.append(append.entries());
         Entry last = append.entries().getLast();
         writtenIndex = last.index();
         writtenTerm = last.term();
       }
       case Effect.PersistHardState hard -> {
-        stored.setHardState(hard.hardState());
+        groupLog.setHardState(hard.hardState());
         writtenHardState = hard.hardState();
       }
       case Effect.Send send -> sender.send(send);
-      case Effect.ApplyUpTo apply -> applyQueue.extend(apply.index());
+      case Effect.ApplyUpTo apply -> applyQueue.onCommitted(apply.index());
       case Effect.ProposalAccepted accepted -> {
         if (accepted.proposalId() == wakeProposalId) {
           wake.onProposed(accepted.index(), context.nowNanos);
@@ -416,10 +416,10 @@ public final class Replica implements Effects {
       }
       case Effect.ReadRefused refused -> requests.onReadRefused(refused.readId(), refused.reason());
       case Effect.SnapshotNeeded needed ->
-          snapshots.request(needed.peer(), term, stored.base().index());
+          snapshots.request(needed.peer(), term, groupLog.base().index());
       case Effect.InstallSnapshot install -> install(install.base());
       case Effect.Compacted compacted -> {
-        stored.compactTo(compacted.base());
+        groupLog.compactTo(compacted.base());
         context.snapshots.onCompacted(group, compacted.base().index());
         metrics.compactions.incrementAndGet();
       }
@@ -439,7 +439,7 @@ public final class Replica implements Effects {
   }
 
   private void install(SnapshotMeta base) {
-    stored.resetTo(base);
+    groupLog.resetTo(base);
     writtenIndex = 0;
     applyQueue.install(base);
   }
@@ -461,7 +461,7 @@ public final class Replica implements Effects {
       }
       wake.forgetProposal();
       if (led) {
-        requests.onLeadershipLost(applyQueue.targetIndex());
+        requests.onLeadershipLost(applyQueue.durableCommitIndex());
         snapshots.onLeadershipLost();
         transfers.onLeadershipLost();
       }
@@ -490,7 +490,7 @@ public final class Replica implements Effects {
       try {
         long startedNanos = context.clock.nanoTime();
         directory.saveHardState(writtenHardState);
-        context.elections.recordWrite(context.clock.nanoTime() - startedNanos);
+        context.electionLimiter.recordWrite(context.clock.nanoTime() - startedNanos);
       } catch (IOException e) {
         throw new StorageFailure("writing term and vote of " + name, e);
       }
@@ -533,7 +533,7 @@ public final class Replica implements Effects {
     }
     applyQueue.submitReads(term);
     cuts.advance();
-    stateMachine.wakeOnProgress = draining || applyQueue.isBehind();
+    stateMachine.notifyLoopOnProgress = draining || applyQueue.isBehind();
   }
 
   /** Returns when this replica needs the next pass, on the monotonic clock. */
@@ -546,7 +546,7 @@ public final class Replica implements Effects {
             core.nextDeadlineNanos(), role == Role.LEADER ? Long.MIN_VALUE : nextElectionNanos);
     long deadline = Math.min(timeout, requests.nextDeadlineNanos());
     deadline = Math.min(deadline, cuts.nextDeadlineNanos());
-    if (mayProposeWake()) {
+    if (mayProposeScheduled()) {
       deadline = Math.min(deadline, wake.nextDeadlineNanos(context.nowNanos, leaderClock.millis()));
     }
     return deadline;
@@ -556,7 +556,7 @@ public final class Replica implements Effects {
   public void drain() {
     cuts.release();
     draining = true;
-    stateMachine.wakeOnProgress = true;
+    stateMachine.notifyLoopOnProgress = true;
   }
 
   /** Returns whether no request or entry is in flight. */
@@ -583,7 +583,7 @@ public final class Replica implements Effects {
   private void failPending(ErrorCode error, String message) {
     rollCalls.stop();
     if (role == Role.LEADER) {
-      sender.endPause();
+      sender.cancelHeartbeatPause();
     }
     requests.close(error, message);
     applyQueue.refuseReads(error, message);

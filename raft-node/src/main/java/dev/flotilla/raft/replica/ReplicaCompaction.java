@@ -52,13 +52,13 @@ public final class ReplicaCompaction {
         CompactionPolicy.transferNanos(stateBytes, context.options.snapshots().bytesPerSecond());
     // When disk space is low, writes take priority over retaining entries for a follower.
     boolean hasSpace = !context.disk.isLow(context.nowNanos);
-    boolean isLarge = stateBytes > context.options.limits().maxWalBytes();
+    boolean stateExceedsWalLimit = stateBytes > context.options.limits().maxWalBytes();
     return new Input.Compact(
         policy.endFlush(index, groupLog, archivedIndex()),
         hasSpace ? transferNanos : 0,
         // Whether entries may be retained to spare a follower an expensive snapshot.
-        hasSpace && (!policy.isForced() || (isLarge && !wasOverLimit)),
-        isLarge);
+        hasSpace && (!policy.isForced() || (stateExceedsWalLimit && !wasOverLimit)),
+        stateExceedsWalLimit);
   }
 
   void onFlushFailed(String reason) {
@@ -72,7 +72,7 @@ public final class ReplicaCompaction {
    * archived, because writes take priority.
    */
   private long archivedIndex() {
-    long archived = context.retention.archivedIndex(replica.group, context.nowNanos);
+    long archived = context.backupRetention.archivedIndex(replica.group, context.nowNanos);
     return archived != LogRetention.ALL_ARCHIVED && context.disk.isLow(context.nowNanos)
         ? LogRetention.ALL_ARCHIVED
         : archived;
@@ -115,7 +115,7 @@ public final class ReplicaCompaction {
    *
    * @param excessBytes by how much the log is too large
    */
-  public void dropRetentionIfNeeded(long excessBytes) {
+  public void dropBackupRetentionIfNeeded(long excessBytes) {
     long kept = Math.max(policy.retainedAfter(archivedIndex()), groupLog.base().index());
     if (kept < groupLog.lastIndex() && groupLog.blocksReclaim(kept + 1, excessBytes)) {
       log.warn(

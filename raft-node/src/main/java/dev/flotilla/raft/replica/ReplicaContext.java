@@ -31,10 +31,10 @@ public final class ReplicaContext {
   final WallClocks wallClocks;
 
   /** The replicas that have work in the current event-loop iteration. */
-  public final ActiveReplicas active = new ActiveReplicas();
+  public final ActiveReplicas activeReplicas = new ActiveReplicas();
 
-  final ElectionRateLimiter elections = new ElectionRateLimiter();
-  public final LogRetention retention = new LogRetention();
+  final ElectionRateLimiter electionLimiter = new ElectionRateLimiter();
+  public final LogRetention backupRetention = new LogRetention();
   public final ReplyOutbox replies = new ReplyOutbox();
 
   /** The latest status received from each other node. */
@@ -79,7 +79,7 @@ public final class ReplicaContext {
   }
 
   /** Returns whether this node started much later than the other, so its JVM is less warmed up. */
-  public boolean isColderThan(int node) {
+  public boolean isLessWarmedUpThan(int node) {
     return reportOf(node).isWarmerThan(peers.uptimeMillis());
   }
 }

@@ -123,7 +123,7 @@ public final class ReplicaCuts {
     // leader's clock is behind it.
     Confirmation.Builder confirmed =
         verdict(end, Verdict.VERDICT_CONFIRMED).setGroupMillis(groupMillis());
-    var hash = applyQueue.hashAt(end.getIndex());
+    var hash = applyQueue.stateHashAt(end.getIndex());
     PendingConfirmation round =
         new PendingConfirmation(end, requests.nextId(), context.nowNanos + CONFIRM_TIMEOUT_NANOS);
     pending.add(round);
@@ -178,7 +178,7 @@ public final class ReplicaCuts {
     if (!isLeaderInTermOf(round.end) || context.nowNanos - round.deadlineNanos >= 0) {
       return round.done.complete(false);
     }
-    boolean proven = round.quorumAcked && applyQueue.targetIndex() >= round.end.getIndex();
+    boolean proven = round.quorumAcked && applyQueue.durableCommitIndex() >= round.end.getIndex();
     return proven && round.done.complete(true);
   }
 

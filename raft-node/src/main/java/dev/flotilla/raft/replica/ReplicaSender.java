@@ -91,7 +91,7 @@ final class ReplicaSender {
    * pause ends (hazard H55). The last heartbeats are resent without the announcement, which does
    * not need the Raft core and promises nothing new.
    */
-  void endPause() {
+  void cancelHeartbeatPause() {
     for (Message.Heartbeat last : List.copyOf(pauseAnnouncements.values())) {
       Message resent =
           new Message.Heartbeat(

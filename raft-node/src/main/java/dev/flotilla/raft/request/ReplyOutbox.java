@@ -39,7 +39,7 @@ public final class ReplyOutbox {
   }
 
   /** Answers UNKNOWN to a command, which may still take effect, and NOT_APPLIED to a query. */
-  public boolean undecided(ClientCall call, ErrorCode error, String message) {
+  public boolean failInDoubt(ClientCall call, ErrorCode error, String message) {
     Outcome outcome =
         call.kind() == ClientCall.Kind.COMMAND
             ? Outcome.OUTCOME_UNKNOWN

@@ -33,7 +33,7 @@ final class IncomingTransfer implements AutoCloseable {
   private int from;
   private long term;
   private long transferId;
-  private long sequence;
+  private long reportSequence;
   private boolean reportDue = true;
   private Position lastReported = Position.START;
   private long lastReceivedNanos;
@@ -79,7 +79,7 @@ final class IncomingTransfer implements AutoCloseable {
     from = offeredBy;
     term = senderTerm;
     transferId = offerId;
-    sequence = 0;
+    reportSequence = 0;
     reportDue = true;
     lastReceivedNanos = nowNanos;
   }
@@ -170,7 +170,7 @@ final class IncomingTransfer implements AutoCloseable {
   private void verifyNext() throws IOException {
     SnapshotCheck checking = check;
     if (checking != null) {
-      switch (checking.advance(SnapshotExchange.BUDGET_BYTES)) {
+      switch (checking.advance(SnapshotExchange.CHECKSUM_STEP_BYTES)) {
         case UNFINISHED -> {}
         case INTACT -> complete(checking.snapshot);
         case DAMAGED -> {
@@ -184,7 +184,7 @@ final class IncomingTransfer implements AutoCloseable {
     }
     IncomingSnapshot open = files;
     if (open != null) {
-      open.verify(SnapshotExchange.BUDGET_BYTES);
+      open.verify(SnapshotExchange.CHECKSUM_STEP_BYTES);
       if (open.isComplete()) {
         open.close();
         complete(store.moveIntoPlace(open.directory(), manifest));
@@ -192,7 +192,7 @@ final class IncomingTransfer implements AutoCloseable {
         throw new IllegalStateException("group " + store.group() + ": nothing left to do");
       } else if (!reportDue && !open.hasUnverified()) {
         // A damaged file must be sent again.
-        reportDue = sequence > 0 && !open.next().equals(lastReported);
+        reportDue = reportSequence > 0 && !open.next().equals(lastReported);
       }
     }
   }
@@ -232,7 +232,7 @@ final class IncomingTransfer implements AutoCloseable {
 
   private boolean send(SnapshotProgress.Builder progress) {
     return context.report(
-        store.group(), from, term, progress.setTransfer(transferId).setSequence(++sequence));
+        store.group(), from, term, progress.setTransfer(transferId).setSequence(++reportSequence));
   }
 
   /**

@@ -8,7 +8,7 @@ import dev.flotilla.proto.raft.v1.SnapshotFile;
 import dev.flotilla.proto.raft.v1.SnapshotManifest;
 import dev.flotilla.proto.raft.v1.SnapshotOffer;
 import dev.flotilla.proto.raft.v1.SnapshotProgress;
-import dev.flotilla.raft.core.flow.DistantWindow;
+import dev.flotilla.raft.core.flow.WanCongestionWindow;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.DiskFiles;
@@ -88,7 +88,7 @@ final class OutgoingTransfer implements AutoCloseable {
   /** The chunks in flight, in sending order. */
   private final ArrayDeque<SentChunk> inFlight = new ArrayDeque<>();
 
-  private final DistantWindow congestionWindow = new DistantWindow();
+  private final WanCongestionWindow congestionWindow = new WanCongestionWindow();
 
   private long retryAtNanos;
   private long retryNanos = FIRST_RETRY_NANOS;
@@ -287,7 +287,8 @@ final class OutgoingTransfer implements AutoCloseable {
 
   private long sendChunks(long nowNanos) throws IOException {
     while (inFlight.size() < windowChunks() && !next.equals(Position.end(manifest))) {
-      long wait = Math.max(context.bucket().waitNanos(nowNanos), throttledUntilNanos - nowNanos);
+      long wait =
+          Math.max(context.rateLimiter().waitNanos(nowNanos), throttledUntilNanos - nowNanos);
       if (wait > 0) {
         if (inFlight.isEmpty()) {
           // The rate limit causes this pause, so it does not count as a stall.
@@ -303,11 +304,11 @@ final class OutgoingTransfer implements AutoCloseable {
         return STREAM_FULL_NANOS;
       }
       lastSentNanos = nowNanos;
-      context.bucket().take(data.size());
+      context.rateLimiter().take(data.size());
       long maxDelayNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
       // Charging the background budget (no work time, only bytes) returns the delay to observe.
       throttledUntilNanos =
-          nowNanos + Math.min(context.budget().spend(0, data.size()), maxDelayNanos);
+          nowNanos + Math.min(context.backgroundBudget().spend(0, data.size()), maxDelayNanos);
       inFlight.addLast(new SentChunk(next, nowNanos, inFlight.size() + 1));
       next = new Position(next.file(), next.offset() + data.size()).skipComplete(manifest);
     }
@@ -345,7 +346,7 @@ final class OutgoingTransfer implements AutoCloseable {
   }
 
   private long checkLocalCopy() throws IOException {
-    return switch (Objects.requireNonNull(check).advance(SnapshotExchange.BUDGET_BYTES)) {
+    return switch (Objects.requireNonNull(check).advance(SnapshotExchange.CHECKSUM_STEP_BYTES)) {
       case UNFINISHED -> 0;
       case INTACT -> {
         fail(failure + ", but it is intact here");

@@ -38,7 +38,7 @@ public final class SnapshotExchange {
   private static final Logger log = LoggerFactory.getLogger(SnapshotExchange.class);
 
   /** The number of bytes to checksum in one step. */
-  static final long BUDGET_BYTES = 4L << 20;
+  static final long CHECKSUM_STEP_BYTES = 4L << 20;
 
   private static final int MAX_INBOX_MESSAGES = 4_096;
   private static final long MAX_INBOX_BYTES = 32L << 20;
@@ -52,7 +52,12 @@ public final class SnapshotExchange {
    * @param stallNanos a transfer without progress for this long is ended
    */
   public record Options(int chunkBytes, int windowChunks, long bytesPerSecond, long stallNanos) {
-    public static final Options DEFAULT = new Options(256 << 10, 8, 64L << 20, 10_000_000_000L);
+    public static final Options DEFAULT =
+        new Options(
+            /* chunkBytes= */ 256 << 10,
+            /* windowChunks= */ 8,
+            /* bytesPerSecond= */ 64L << 20,
+            /* stallNanos= */ 10_000_000_000L);
 
     public Options {
       if (chunkBytes < 1 || chunkBytes > 4 << 20 || windowChunks < 1 || windowChunks > 1_024) {
@@ -110,7 +115,7 @@ public final class SnapshotExchange {
   private final TreeMap<Route, OutgoingTransfer> requested = new TreeMap<>();
   private final TreeSet<Integer> disconnected = new TreeSet<>();
 
-  private final AtomicLong dropped = new AtomicLong();
+  private final AtomicLong droppedMessages = new AtomicLong();
   private volatile Runnable wakeUp = () -> {};
 
   // Confined to the worker thread. Sorted, so that simulations are reproducible.
@@ -126,7 +131,7 @@ public final class SnapshotExchange {
       Clock clock,
       Transport transport,
       Options options,
-      NodeBudget budget,
+      NodeBudget backgroundBudget,
       Listener listener) {
     this.self = self;
     this.clock = clock;
@@ -137,7 +142,13 @@ public final class SnapshotExchange {
     AtomicLong lastTransfer = new AtomicLong(clock.wallMillis() << 16);
     this.context =
         new TransferContext(
-            self, disk, transport, bucket, budget, options, lastTransfer::incrementAndGet);
+            self,
+            disk,
+            transport,
+            bucket,
+            backgroundBudget,
+            options,
+            lastTransfer::incrementAndGet);
   }
 
   public void register(int group, SnapshotStore store) {
@@ -203,7 +214,7 @@ public final class SnapshotExchange {
     int size = message.getSerializedSize();
     synchronized (inbox) {
       if (inbox.size() >= MAX_INBOX_MESSAGES || inboxBytes + size > MAX_INBOX_BYTES) {
-        dropped.incrementAndGet();
+        droppedMessages.incrementAndGet();
         return;
       }
       inboxBytes += size;
@@ -212,8 +223,8 @@ public final class SnapshotExchange {
     wakeUp.run();
   }
 
-  public long dropped() {
-    return dropped.get();
+  public long droppedMessages() {
+    return droppedMessages.get();
   }
 
   /**

@@ -215,7 +215,7 @@ public final class SnapshotStore {
             .setGroup(group)
             .setIndex(base.index())
             .setTerm(base.term())
-            .setChain(base.chain())
+            .setChain(base.logChecksum())
             .setMembership(ByteString.copyFrom(MembershipCodec.encode(base.membership())))
             .setStampMillis(timestampMillis)
             .setFormatVersion(ManifestFile.FORMAT_VERSION);

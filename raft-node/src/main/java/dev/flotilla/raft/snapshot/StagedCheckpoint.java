@@ -29,12 +29,12 @@ public final class StagedCheckpoint implements AutoCloseable {
   /** Reads a few megabytes, and returns whether all files are done. */
   public boolean advance() throws IOException {
     try {
-      for (long left = SnapshotExchange.BUDGET_BYTES; left > 0 && !isDone(); ) {
+      for (long left = SnapshotExchange.CHECKSUM_STEP_BYTES; left > 0 && !isDone(); ) {
         left -= read(names.get(checksummed.size()), left);
       }
       return isDone();
     } catch (IOException e) {
-      DiskFiles.closeAfter(e, this);
+      DiskFiles.cleanUpAfterFailure(e, this);
       throw e;
     }
   }

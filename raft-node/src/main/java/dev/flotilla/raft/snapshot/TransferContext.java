@@ -10,15 +10,15 @@ import java.util.function.LongSupplier;
 /**
  * The resources that all snapshot transfers of a node share.
  *
- * @param bucket the rate limit of all outgoing transfers
- * @param budget the node's budget for background work, which snapshots share with backups
+ * @param rateLimiter the rate limit of all outgoing transfers
+ * @param backgroundBudget the node's budget for background work, which snapshots share with backups
  */
 record TransferContext(
     int self,
     Disk disk,
     Transport transport,
-    TokenBucket bucket,
-    NodeBudget budget,
+    TokenBucket rateLimiter,
+    NodeBudget backgroundBudget,
     SnapshotExchange.Options options,
     LongSupplier transferIds) {
   BulkMessage.Builder envelope(int group, int to, long term) {

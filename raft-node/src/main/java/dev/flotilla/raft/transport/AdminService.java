@@ -48,7 +48,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final String cluster;
   private final DeletionLogLimiter clientDeletions;
   private final NodeHandler node;
-  private final NodeLevel level;
+  private final NodeLevel versionState;
   private final Supplier<List<String>> oldClients;
   private final HealthSource health;
   private final RecentBalancers balancers = new RecentBalancers(System::nanoTime);
@@ -56,7 +56,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   AdminService(
       String cluster,
       NodeHandler node,
-      NodeLevel level,
+      NodeLevel versionState,
       Supplier<List<String>> oldClients,
       HealthSource health) {
     this.cluster = cluster;
@@ -64,7 +64,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     this.health = health;
     this.oldClients = oldClients;
     this.node = node;
-    this.level = level;
+    this.versionState = versionState;
   }
 
   @Override
@@ -87,9 +87,9 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     health.report().ifPresent(completed::setHealth);
     return completed
         .setNewestLevel(Levels.NEWEST)
-        .setFormat(level.format())
-        .setLevel(level.level())
-        .setGeneration(level.generation())
+        .setFormat(versionState.format())
+        .setLevel(versionState.level())
+        .setGeneration(versionState.generation())
         .setHeapBytes(Runtime.getRuntime().maxMemory())
         .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
@@ -134,7 +134,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         // Raising the format blocks on the disk, so it must not run on the gRPC event loop.
         CompletableFuture.supplyAsync(() -> {
           try {
-            level.raiseFormat(format);
+            versionState.raiseFormat(format);
           } catch (IOException e) {
             throw new UncheckedIOException(e);
           }

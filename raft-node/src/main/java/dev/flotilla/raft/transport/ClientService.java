@@ -103,7 +103,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
    * Returns the connected callers that have declared no feature level (the cluster-wide version
    * that enables new formats), as is the case for release 0.1.
    */
-  List<String> oldClients() {
+  List<String> clientsWithoutFeatureLevel() {
     return streams.values().stream()
         .filter(requests -> requests.level == 0)
         .map(requests -> requests.caller)

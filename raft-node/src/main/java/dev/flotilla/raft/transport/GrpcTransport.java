@@ -57,7 +57,11 @@ public final class GrpcTransport implements Transport {
    * @param lingerNanos how long a peer stays connected after it is no longer needed
    */
   public record Options(long messageBufferBytes, long bulkBufferBytes, long lingerNanos) {
-    public static final Options DEFAULT = new Options(16L << 20, 4L << 20, 2_000_000_000L);
+    public static final Options DEFAULT =
+        new Options(
+            /* messageBufferBytes= */ 16L << 20,
+            /* bulkBufferBytes= */ 4L << 20,
+            /* lingerNanos= */ 2_000_000_000L);
 
     public Options {
       if (messageBufferBytes < Network.BATCH_BYTES || bulkBufferBytes < Network.BATCH_BYTES) {
@@ -77,7 +81,7 @@ public final class GrpcTransport implements Transport {
 
   // Guarded by this.
   private final Map<Integer, NodeAddress> dialTargets = new TreeMap<>();
-  private PeerLink.@Nullable Shared shared;
+  private PeerLink.@Nullable Shared linkContext;
   private boolean closed;
 
   public GrpcTransport(int self, long incarnation, String clusterId, Network network) {
@@ -159,11 +163,11 @@ public final class GrpcTransport implements Transport {
 
   @Override
   public synchronized void start(Receiver receiver) {
-    if (shared != null) {
+    if (linkContext != null) {
       throw new IllegalStateException("node " + handshake.self() + "'s transport runs already");
     }
     PeerLink.Shared created = new PeerLink.Shared(handshake, receiver, stats, this::onStreamEnded);
-    shared = created;
+    linkContext = created;
     dialTargets.forEach((node, address) -> peer(node, created).dial(address));
   }
 
@@ -182,7 +186,7 @@ public final class GrpcTransport implements Transport {
         dialTargets.keySet().stream().filter(node -> !parsed.containsKey(node)).toList();
     dialTargets.clear();
     dialTargets.putAll(parsed);
-    PeerLink.Shared running = shared;
+    PeerLink.Shared running = linkContext;
     if (running != null) {
       parsed.forEach((node, address) -> peer(node, running).dial(address));
       removed.forEach(this::disconnectLater);
@@ -241,7 +245,7 @@ public final class GrpcTransport implements Transport {
    */
   synchronized <M extends MessageLite> PeerLink<M>.@Nullable Incoming accept(
       int node, Function<Peer, PeerLink<M>> type, EventLoop loop) {
-    PeerLink.Shared running = shared;
+    PeerLink.Shared running = linkContext;
     if (running == null
         || closed
         || node < 1
@@ -335,7 +339,7 @@ public final class GrpcTransport implements Transport {
   }
 
   synchronized boolean isStarted() {
-    return shared != null;
+    return linkContext != null;
   }
 
   int self() {

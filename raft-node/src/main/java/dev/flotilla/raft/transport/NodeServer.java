@@ -106,7 +106,7 @@ public final class NodeServer implements AutoCloseable {
                     layout.get().getClusterId(),
                     node,
                     transport.level(),
-                    clients::oldClients,
+                    clients::clientsWithoutFeatureLevel,
                     health))
             .addService(heartbeats)
             .build();

@@ -91,12 +91,12 @@ final class PeerDistance {
     isUnresponsive = false;
     long now = System.nanoTime();
     roundTrip.add(now, now - sentNanos);
-    if (roundTrip.distanceNanos() == 0) {
+    if (roundTrip.wanRttNanos() == 0) {
       rttNanos = 0;
     } else if (++slowReplies < REQUIRED_SLOW_REPLIES) {
       ping();
     } else {
-      rttNanos = roundTrip.distanceNanos();
+      rttNanos = roundTrip.wanRttNanos();
       int repliesSoFar = slowReplies;
       schedule(() -> resume(repliesSoFar));
     }

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * stream identifies the peer.
  */
 final class PeerService extends PeerGrpc.PeerImplBase {
-  private static final int READY_BYTES = 256 << 10;
+  private static final int READY_THRESHOLD_BYTES = 256 << 10;
 
   private final GrpcTransport transport;
   private final Network network;
@@ -59,7 +59,7 @@ final class PeerService extends PeerGrpc.PeerImplBase {
       this.type = type;
       this.link = link;
       this.outgoing = (ServerCallStreamObserver<M>) outgoing;
-      this.outgoing.setOnReadyThreshold(READY_BYTES);
+      this.outgoing.setOnReadyThreshold(READY_THRESHOLD_BYTES);
       // gRPC requires both handlers before this call returns. They do nothing until a link accepts
       // the stream.
       this.outgoing.setOnReadyHandler(this::onReady);

@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * Converts Raft messages and entries to and from their protobuf wire format. Encoding wraps
  * payloads instead of copying them.
  *
- * <p>Some fields extend textbook Raft. {@code prevChain} is the chained checksum of the log up to
- * the previous entry, and {@code LogDiffers} reports a mismatch of it. {@code removedAt} is the
+ * <p>Some fields extend textbook Raft. {@code prevChecksum} is the chained checksum of the log up
+ * to the previous entry, and {@code LogDiffers} reports a mismatch of it. {@code removedAt} is the
  * index of the membership that removed the requesting node. A heartbeat's round numbers the
  * broadcast for ReadIndex, and {@code quiesce} announces that an idle group pauses its heartbeats.
  * An entry's stamp is its timestamp.
@@ -79,7 +79,7 @@ public final class MessageCodec {
         dev.flotilla.proto.raft.v1.AppendEntries.newBuilder()
             .setPrevIndex(m.prevIndex())
             .setPrevTerm(m.prevTerm())
-            .setPrevChain(m.prevChain())
+            .setPrevChain(m.prevChecksum())
             .setCommitIndex(m.commitIndex());
     for (Entry entry : m.entries()) {
       append.addEntries(encode(entry));

@@ -56,22 +56,22 @@ final class LogComparisonTest {
   @Test
   void equalLogsHaveEqualChecksumsAcrossARestartACompactionAndASnapshot() {
     TestReplica follower = followerWith(entry(1, "a"), entry(2, "b"), entry(3, "c"));
-    int chain = follower.core.chainAt(3);
+    int chain = follower.core.checksumAt(3);
     assertThat(chain).isNotEqualTo(LogChain.UNKNOWN);
     follower.restart(0);
-    assertThat(follower.core.chainAt(3)).isEqualTo(chain);
+    assertThat(follower.core.checksumAt(3)).isEqualTo(chain);
     follower.receive(new AppendEntries(2, 1, 1, 3, 1, chain, 2, List.of()));
     follower.step(new Input.Applied(2));
     follower.step(new Input.Compact(2));
     follower.sync();
     follower.restart(2);
-    assertThat(follower.core.chainAt(3)).isEqualTo(chain);
+    assertThat(follower.core.checksumAt(3)).isEqualTo(chain);
 
     TestReplica late = TestReplica.of(3, 1, 2, 3);
     late.step(new Input.SnapshotReceived(2, 1, follower.status().base()));
     late.receive(
-        new AppendEntries(2, 3, 1, 2, 1, follower.core.chainAt(2), 0, List.of(entry(3, "c"))));
-    assertThat(late.core.chainAt(3)).isEqualTo(chain);
+        new AppendEntries(2, 3, 1, 2, 1, follower.core.checksumAt(2), 0, List.of(entry(3, "c"))));
+    assertThat(late.core.checksumAt(3)).isEqualTo(chain);
   }
 
   /** After damage a log may begin at a position whose checksum is lost. */
@@ -81,8 +81,8 @@ final class LogComparisonTest {
     log.hardState = new HardState(1, 0);
     TestReplica follower = new TestReplica(1, log, TestReplica.OPTIONS);
     follower.receive(new AppendEntries(2, 1, 1, 10, 1, OTHER_CHAIN, 0, List.of(entry(11, "a"))));
-    assertThat(follower.core.chainAt(10)).isEqualTo(OTHER_CHAIN);
-    assertThat(follower.core.chainAt(11)).isNotEqualTo(LogChain.UNKNOWN);
+    assertThat(follower.core.checksumAt(10)).isEqualTo(OTHER_CHAIN);
+    assertThat(follower.core.checksumAt(11)).isNotEqualTo(LogChain.UNKNOWN);
   }
 
   @Test

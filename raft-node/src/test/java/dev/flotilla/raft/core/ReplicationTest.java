@@ -26,7 +26,7 @@ class ReplicationTest {
     List<Effect> effects = leader.propose(5);
     Entry entry = only(effects, Effect.Append.class).getFirst().entries().getFirst();
     assertThat(entry.stampMillis()).isEqualTo(1_234);
-    int chain = leader.core.chainAt(1);
+    int chain = leader.core.checksumAt(1);
     List<Entry> sent = List.of(entry);
     assertThat(effects)
         .containsExactly(

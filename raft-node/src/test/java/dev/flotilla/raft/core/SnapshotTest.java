@@ -58,7 +58,7 @@ class SnapshotTest {
     leader.sync();
     leader.acknowledge(2, 2);
     leader.step(new Input.Applied(2));
-    int chain = leader.core.chainAt(2);
+    int chain = leader.core.checksumAt(2);
     assertThat(leader.step(new Input.Compact(9)))
         .as("never beyond what was announced")
         .containsExactly(new Compacted(new SnapshotMeta(2, 1, chain, voters(1, 2, 3))));

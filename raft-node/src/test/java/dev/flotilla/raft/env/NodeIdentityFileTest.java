@@ -34,7 +34,7 @@ final class NodeIdentityFileTest {
     assertThat(open("c1", 3, 1).generation()).isZero();
     open("c1", 3, 1).setGeneration(-7);
     disk.crashLosingAllUnsynced();
-    open("c1", 3, 1).markReady();
+    open("c1", 3, 1).markLogCreated();
     assertThat(open("c1", 3, 1).generation()).isEqualTo(-7);
   }
 
@@ -107,12 +107,12 @@ final class NodeIdentityFileTest {
   @Test
   void aFolderIsReadyOnceItsLogWasMade() throws IOException {
     NodeIdentityFile file = open("c1", 3, 1);
-    assertThat(file.isReady()).isFalse();
-    assertThat(open("c1", 3, 1).isReady()).isFalse();
-    file.markReady();
+    assertThat(file.isLogCreated()).isFalse();
+    assertThat(open("c1", 3, 1).isLogCreated()).isFalse();
+    file.markLogCreated();
     disk.crashLosingAllUnsynced();
     NodeIdentityFile again = open("c1", 3, 9);
-    assertThat(again.isReady()).isTrue();
+    assertThat(again.isLogCreated()).isTrue();
     assertThat(again.identity()).isEqualTo(file.identity());
   }
 
@@ -121,7 +121,7 @@ final class NodeIdentityFileTest {
     NodeIdentityFile file =
         NodeIdentityFile.openOrCreate(disk, "c1", 3, new SplittableRandom(1), List.of(), 2);
     NodeLevel level = NodeLevel.of(disk, file);
-    open("c1", 3, 1).markReady();
+    open("c1", 3, 1).markLogCreated();
     assertThat(lines()).hasSize(6).first().isEqualTo("flotilla-node 1");
 
     level.raiseFormat(3);
@@ -135,7 +135,7 @@ final class NodeIdentityFileTest {
     disk.crashLosingAllUnsynced();
     NodeIdentityFile again = open("c1", 3, 1);
     assertThat(List.of(again.format(), again.level())).containsExactly(3, 3);
-    assertThat(again.isReady()).isTrue();
+    assertThat(again.isLogCreated()).isTrue();
     assertThat(again.identity()).isEqualTo(file.identity());
   }
 
@@ -170,7 +170,7 @@ final class NodeIdentityFileTest {
         }
       });
       try {
-        file.markReady();
+        file.markLogCreated();
       } catch (IllegalStateException expected) {
         assertThat(expected).hasMessage("power loss");
       }

@@ -467,10 +467,10 @@ final class SnapshotExchangeTest {
       node.exchange.onBulk(2, large);
     }
 
-    assertThat(node.exchange.dropped()).isBetween(60L, 75L);
+    assertThat(node.exchange.droppedMessages()).isBetween(60L, 75L);
     node.exchange.pass();
     node.exchange.onBulk(2, large);
-    assertThat(node.exchange.dropped()).isBetween(60L, 75L);
+    assertThat(node.exchange.droppedMessages()).isBetween(60L, 75L);
   }
 
   private static BulkMessage offer(int from, int to, long transfer, SnapshotManifest manifest) {

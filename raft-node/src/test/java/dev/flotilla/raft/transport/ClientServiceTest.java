@@ -115,9 +115,9 @@ final class ClientServiceTest {
 
   @Test
   void aClientThatDeclaresNoLevelIsListedAsOld() {
-    assertThat(send(Attributes.EMPTY, command(1, DATA)).oldClients()).hasSize(1);
+    assertThat(send(Attributes.EMPTY, command(1, DATA)).clientsWithoutFeatureLevel()).hasSize(1);
     level = 3;
-    assertThat(send(Attributes.EMPTY, command(1, DATA)).oldClients()).isEmpty();
+    assertThat(send(Attributes.EMPTY, command(1, DATA)).clientsWithoutFeatureLevel()).isEmpty();
   }
 
   @Test

@@ -14,8 +14,8 @@ final class CommandDescriptions {
         switch (command.keyPositions()) {
           case KeyPositions.Range fixed -> fixed;
           case KeyPositions.ShardedChannels sharded -> sharded.channels();
-          case KeyPositions.FirstAndCounted _, KeyPositions.FirstAndStored _ ->
-              new KeyPositions.Range(1, 1, 1);
+          case KeyPositions.FirstAndNumkeys _, KeyPositions.FirstAndStoreOption _ ->
+              new KeyPositions.Range(/* first= */ 1, /* last= */ 1, /* step= */ 1);
           default -> new KeyPositions.Range(0, 0, 0);
         };
     List<Reply> subcommands =
@@ -86,10 +86,10 @@ final class CommandDescriptions {
               : List.of(
                   keySpec(flags, index(first), range(last < 0 ? last : last - first, step, 0)));
       case KeyPositions.ShardedChannels _ -> List.of();
-      case KeyPositions.Counted counted -> List.of(numkeysSpec(flags, counted));
-      case KeyPositions.FirstAndCounted both ->
+      case KeyPositions.Numkeys counted -> List.of(numkeysSpec(flags, counted));
+      case KeyPositions.FirstAndNumkeys both ->
           List.of(keySpec(flags, index(1), range(0, 1, 0)), numkeysSpec(flags, both.sources()));
-      case KeyPositions.FirstAndStored stored -> {
+      case KeyPositions.FirstAndStoreOption stored -> {
         List<Reply> specs = new ArrayList<>(List.of(keySpec(flags, index(1), range(0, 1, 0))));
         for (String option : stored.storeOptions()) {
           Reply begin = map("keyword", option, "startfrom", stored.firstOption());
@@ -102,11 +102,11 @@ final class CommandDescriptions {
               keySpec(
                   flags,
                   search("keyword", map("keyword", "STREAMS", "startfrom", earliest)),
-                  range(-1, 1, 2)));
+                  range(/* last= */ -1, /* step= */ 1, /* limit= */ 2)));
     };
   }
 
-  private static Reply numkeysSpec(Reply flags, KeyPositions.Counted keys) {
+  private static Reply numkeysSpec(Reply flags, KeyPositions.Numkeys keys) {
     return keySpec(
         flags,
         index(keys.index()),

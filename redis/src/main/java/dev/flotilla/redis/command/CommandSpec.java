@@ -35,7 +35,7 @@ public record CommandSpec(
     KeyPositions keyPositions,
     String summary,
     @Nullable CommandHandler handler,
-    SessionAction action,
+    SessionAction sessionHandling,
     @Nullable KeyType awaitedType,
     PlainSet.@Nullable Form plainSet,
     CommandTrait.@Nullable Notifies notifies,
@@ -50,7 +50,7 @@ public record CommandSpec(
       @Nullable CommandHandler handler,
       CommandTrait... traits) {
     Set<CommandFlag> flags = EnumSet.noneOf(CommandFlag.class);
-    SessionAction action = SessionAction.NONE;
+    SessionAction sessionHandling = SessionAction.NONE;
     KeyType awaitedType = null;
     PlainSet.Form plainSet = null;
     CommandTrait.Notifies notifies = null;
@@ -59,10 +59,10 @@ public record CommandSpec(
     for (CommandTrait trait : traits) {
       switch (trait) {
         case CommandFlag flag -> flags.add(flag);
-        case SessionAction sessionAction -> action = sessionAction;
+        case SessionAction sessionAction -> sessionHandling = sessionAction;
         case CommandTrait.Notifies event -> notifies = event;
         case PlainSet.Form form -> plainSet = form;
-        case CommandTrait.Level needed -> level = needed.number();
+        case CommandTrait.RequiredLevel needed -> level = needed.number();
         case CommandTrait.WaitsFor awaited -> {
           awaitedType = awaited.type();
           flags.add(CommandFlag.BLOCKING);
@@ -87,7 +87,7 @@ public record CommandSpec(
         keys,
         summary,
         handler,
-        action,
+        sessionHandling,
         awaitedType,
         plainSet,
         notifies,
@@ -110,7 +110,7 @@ public record CommandSpec(
   public boolean isCacheable() {
     return has(CommandFlag.READONLY)
         && handler != null
-        && action == SessionAction.NONE
+        && sessionHandling == SessionAction.NONE
         && !has(CommandFlag.BARRIER)
         && !has(CommandFlag.RUNS_SCRIPT)
         && !mayWrite()

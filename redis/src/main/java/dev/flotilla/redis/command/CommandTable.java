@@ -153,7 +153,7 @@ public final class CommandTable {
 
     /** Adds a command such as CLIENT, which does nothing without a subcommand. */
     public Builder container(String name, String summary) {
-      return add(name, -2, KeyPositions.NONE, summary, null, CommandTrait.NO_CLUSTER);
+      return add(name, -2, KeyPositions.NONE, summary, null, CommandTrait.RUNS_LOCALLY);
     }
 
     /**

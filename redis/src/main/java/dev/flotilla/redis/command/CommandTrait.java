@@ -10,20 +10,20 @@ public sealed interface CommandTrait
     permits CommandFlag,
         SessionAction,
         PlainSet.Form,
-        CommandTrait.Level,
+        CommandTrait.RequiredLevel,
         CommandTrait.WaitsFor,
         CommandTrait.Notifies {
   /**
    * Marks a command that the balancer executes locally, regardless of the cluster's load or
    * version.
    */
-  CommandTrait NO_CLUSTER = new Level(0);
+  CommandTrait RUNS_LOCALLY = new RequiredLevel(0);
 
   /**
    * The feature level (the cluster-wide version that enables new formats) that the command
    * requires. The default is the level that introduced Redis support.
    */
-  record Level(int number) implements CommandTrait {}
+  record RequiredLevel(int number) implements CommandTrait {}
 
   /** Marks a command that may block until one of its keys exists with the given type. */
   record WaitsFor(KeyType type) implements CommandTrait {}
@@ -42,7 +42,7 @@ public sealed interface CommandTrait
     return new Notifies(event, false);
   }
 
-  static CommandTrait alwaysNotifies(KeyEvent event) {
+  static CommandTrait notifiesEvenIfUnchanged(KeyEvent event) {
     return new Notifies(event, true);
   }
 }

@@ -43,7 +43,7 @@ final class Introspection {
             (_, _) -> info(List.of()),
             LOADING,
             STALE,
-            CommandTrait.NO_CLUSTER)
+            CommandTrait.RUNS_LOCALLY)
         .add(
             "COMMAND|COUNT",
             2,
@@ -52,7 +52,7 @@ final class Introspection {
             (_, _) -> Reply.integer(table.commands().size()),
             LOADING,
             STALE,
-            CommandTrait.NO_CLUSTER)
+            CommandTrait.RUNS_LOCALLY)
         .add(
             "COMMAND|INFO [command-name ...]",
             -2,
@@ -61,7 +61,7 @@ final class Introspection {
             (_, arguments) -> info(names(arguments)),
             LOADING,
             STALE,
-            CommandTrait.NO_CLUSTER)
+            CommandTrait.RUNS_LOCALLY)
         .add(
             "COMMAND|DOCS [command-name ...]",
             -2,
@@ -70,7 +70,7 @@ final class Introspection {
             (_, arguments) -> docs(names(arguments)),
             LOADING,
             STALE,
-            CommandTrait.NO_CLUSTER)
+            CommandTrait.RUNS_LOCALLY)
         .add(
             "COMMAND|LIST [FILTERBY (MODULE module-name | ACLCAT category | PATTERN pattern)]",
             -2,
@@ -79,7 +79,7 @@ final class Introspection {
             (_, arguments) -> list(arguments),
             LOADING,
             STALE,
-            CommandTrait.NO_CLUSTER)
+            CommandTrait.RUNS_LOCALLY)
         .add(
             "COMMAND|GETKEYS command [arg [arg ...]]",
             -3,
@@ -88,7 +88,7 @@ final class Introspection {
             (_, arguments) -> keys(arguments, false),
             LOADING,
             STALE,
-            CommandTrait.NO_CLUSTER)
+            CommandTrait.RUNS_LOCALLY)
         .add(
             "COMMAND|GETKEYSANDFLAGS command [arg [arg ...]]",
             -3,
@@ -97,7 +97,7 @@ final class Introspection {
             (_, arguments) -> keys(arguments, true),
             LOADING,
             STALE,
-            CommandTrait.NO_CLUSTER);
+            CommandTrait.RUNS_LOCALLY);
   }
 
   void registerHelp(CommandTable.Builder builder, CommandSpec container) {
@@ -111,7 +111,7 @@ final class Introspection {
             (_, _) -> CommandDescriptions.help(table, container),
             LOADING,
             STALE,
-            CommandTrait.NO_CLUSTER);
+            CommandTrait.RUNS_LOCALLY);
   }
 
   private static List<ByteString> names(List<ByteString> arguments) {

@@ -14,16 +14,16 @@ public sealed interface KeyPositions {
   KeyPositions NONE = new Range(0, 0, 0);
 
   /** The first argument is the only key, as in GET. */
-  KeyPositions FIRST = new Range(1, 1, 1);
+  KeyPositions FIRST = new Range(/* first= */ 1, /* last= */ 1, /* step= */ 1);
 
   /** The first two arguments are keys, as in RENAME. */
-  KeyPositions FIRST_TWO = new Range(1, 2, 1);
+  KeyPositions FIRST_TWO = new Range(/* first= */ 1, /* last= */ 2, /* step= */ 1);
 
   /** All arguments are keys, as in DEL. */
-  KeyPositions ALL = new Range(1, -1, 1);
+  KeyPositions ALL = new Range(/* first= */ 1, /* last= */ -1, /* step= */ 1);
 
   /** All arguments but the last are keys, as in BLPOP. */
-  KeyPositions ALL_BUT_LAST = new Range(1, -2, 1);
+  KeyPositions ALL_BUT_LAST = new Range(/* first= */ 1, /* last= */ -2, /* step= */ 1);
 
   /** The keys follow the STREAMS keyword, as in XREAD. */
   KeyPositions STREAMS = new Streams(1);
@@ -35,16 +35,16 @@ public sealed interface KeyPositions {
    * Returns the positions for a command such as EVAL, whose keys follow a key count at the given
    * index.
    */
-  static KeyPositions counted(int index) {
-    return new Counted(index, 1);
+  static KeyPositions numkeys(int index) {
+    return new Numkeys(index, 1);
   }
 
   /**
    * Returns the positions for a command such as ZUNIONSTORE, which takes a destination key, a key
    * count and the source keys.
    */
-  static KeyPositions firstAndCounted(int index) {
-    return new FirstAndCounted(new Counted(index, 1));
+  static KeyPositions firstAndNumkeys(int index) {
+    return new FirstAndNumkeys(new Numkeys(index, 1));
   }
 
   /** Keys at fixed positions. A negative {@code last} counts from the end. */
@@ -76,7 +76,7 @@ public sealed interface KeyPositions {
    * Keys that follow a key count at {@code index}. The step is 2 if a value follows each key, as in
    * MSETEX.
    */
-  record Counted(int index, int step) implements KeyPositions {
+  record Numkeys(int index, int step) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       long count = index < arguments.size() ? Integers.parse(arguments.get(index)).orElse(0) : 0;
@@ -90,7 +90,7 @@ public sealed interface KeyPositions {
   }
 
   /** A destination key, followed by a key count and the source keys. */
-  record FirstAndCounted(Counted sources) implements KeyPositions {
+  record FirstAndNumkeys(Numkeys sources) implements KeyPositions {
     @Override
     public List<ByteString> keys(List<ByteString> arguments) {
       List<ByteString> counted = sources.keys(arguments);
@@ -111,7 +111,7 @@ public sealed interface KeyPositions {
    * @param storeOptions the options that are followed by a destination key
    * @param valueCount returns the number of values that follow any other option
    */
-  record FirstAndStored(
+  record FirstAndStoreOption(
       int firstOption, List<String> storeOptions, ToIntFunction<String> valueCount)
       implements KeyPositions {
     @Override

@@ -53,7 +53,7 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
   static <T> CollectionPage of(
       StoredCollection<T> collection, long from, long to, Function<T, Element> toElement) {
     long size = collection.size();
-    List<T> chunk = from < size ? collection.boundedRange(from, Math.min(to, size)) : List.of();
+    List<T> chunk = from < size ? collection.sizeLimitedRange(from, Math.min(to, size)) : List.of();
     return new CollectionPage(collection.type(), size, chunk.stream().map(toElement).toList());
   }
 }

@@ -162,7 +162,7 @@ public final class CollectionReader {
 
   private boolean isSameCollection() {
     Item current = view.get(key);
-    return current != null && StoredCollection.haveSameOrder(initialItem, current);
+    return current != null && StoredCollection.haveSameHashOrder(initialItem, current);
   }
 
   private boolean isOrderedByPosition() {

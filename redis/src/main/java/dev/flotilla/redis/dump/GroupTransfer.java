@@ -102,7 +102,8 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
    */
   private static boolean stillExists(StreamGroups groups, Group group) {
     Group current = groups.find(group.name());
-    return current != null && current.number() == group.number();
+    return current != null
+        && current.readGroupOrConsumerNumber() == group.readGroupOrConsumerNumber();
   }
 
   /**
@@ -151,7 +152,7 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
   }
 
   private static void require(boolean condition, TreeStream stream, String problem) {
-    if (!condition && !stream.incomplete()) {
+    if (!condition && !stream.hasMissingPages()) {
       throw new DumpException(problem);
     }
   }

@@ -201,7 +201,7 @@ final class RemoteKey extends TreeView {
 
   @Override
   public void update(ByteString key, KeyType type, ByteString value) {
-    write.setType(type.stored()).setValue(value);
+    write.setType(type.storedType()).setValue(value);
   }
 
   @Override

@@ -32,9 +32,9 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
     long from = after.equals(Id.MIN) ? 0 : stream.countBelow(after, true);
     // If B+tree pages are missing, this step is repeated after they have been fetched.
     List<TreeStream.Item> items =
-        stream.incomplete()
+        stream.hasMissingPages()
             ? List.of()
-            : stream.boundedRange(from, from + Element.MAX_CHUNK_ELEMENTS);
+            : stream.sizeLimitedRange(from, from + Element.MAX_CHUNK_ELEMENTS);
     List<Element> entries =
         items.stream()
             .filter(item -> item.id().compareTo(end) <= 0)

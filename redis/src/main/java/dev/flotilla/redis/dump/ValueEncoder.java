@@ -39,7 +39,7 @@ public final class ValueEncoder implements AutoCloseable {
   private long bufferedBytes;
   private @Nullable Item root;
   private @Nullable DumpException failure;
-  private boolean hasGroups;
+  private boolean hasConsumerGroups;
 
   /**
    * Creates an encoder with the default memory limit.
@@ -80,7 +80,7 @@ public final class ValueEncoder implements AutoCloseable {
         element.bytes()
             + (long) ELEMENT_OVERHEAD_BYTES
                 * (element instanceof Element.Entry entry ? 1 + entry.fields().size() : 1);
-    hasGroups |= element instanceof Element.GroupElement;
+    hasConsumerGroups |= element instanceof Element.GroupElement;
   }
 
   /**
@@ -100,8 +100,8 @@ public final class ValueEncoder implements AutoCloseable {
     return root.value();
   }
 
-  public boolean hasGroups() {
-    return hasGroups;
+  public boolean hasConsumerGroups() {
+    return hasConsumerGroups;
   }
 
   public long partBytes() {

@@ -9,7 +9,7 @@ import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.FieldReclaimer;
 import dev.flotilla.redis.lane.LaneContext;
 import dev.flotilla.redis.lane.LaneScheduler;
-import dev.flotilla.redis.lane.ReadMemory;
+import dev.flotilla.redis.lane.ReadSetMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
@@ -47,7 +47,7 @@ public final class RedisEngine {
   /** Lists a database's keys for commands such as SCAN and KEYS. */
   private final DatabaseListing listing;
 
-  private final Waiters waiters;
+  private final Waiters blockedClients;
   private final Broker broker;
 
   /** The keys for which CLIENT TRACKING sends invalidations. */
@@ -59,7 +59,7 @@ public final class RedisEngine {
   /** Saves work on blocking pops that are likely to find their keys empty. */
   private final IdlePops idlePops;
 
-  private final FieldReclaimer reclaimer;
+  private final FieldReclaimer fieldReclaimer;
 
   /**
    * Creates the engine.
@@ -85,7 +85,7 @@ public final class RedisEngine {
     this.events = events;
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
     listing = new DatabaseListing(router, environment.router(), environment.loop());
-    waiters = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
+    blockedClients = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
     broker =
         new Broker(
             router,
@@ -104,22 +104,22 @@ public final class RedisEngine {
             environment,
             events,
             listing,
-            waiters,
+            blockedClients,
             broker,
-            this::onFieldDeadline,
+            this::onUpcomingFieldExpiry,
             newRandom());
     lanes = new LaneScheduler(laneContext);
-    reclaimer = new FieldReclaimer(laneContext, lanes);
+    fieldReclaimer = new FieldReclaimer(laneContext, lanes);
     idlePops = new IdlePops(environment, lanes);
   }
 
-  private void onFieldDeadline(ByteString key, long delayMillis) {
-    reclaimer.expectExpiry(key, delayMillis);
+  private void onUpcomingFieldExpiry(ByteString key, long delayMillis) {
+    fieldReclaimer.expectExpiry(key, delayMillis);
   }
 
   /** Drives the background removal of expired hash fields. Call this method once per second. */
-  public void reclaimFields() {
-    reclaimer.tick();
+  public void removeExpiredHashFields() {
+    fieldReclaimer.tick();
   }
 
   private RandomGenerator newRandom() {
@@ -138,7 +138,7 @@ public final class RedisEngine {
         table,
         maxValueBytes,
         inputLimits,
-        laneContext.largeMemory,
+        laneContext.largeJobBudget,
         events,
         environment,
         link,
@@ -147,7 +147,7 @@ public final class RedisEngine {
         new DirectSets(laneContext, lanes, link),
         lanes,
         listing,
-        waiters,
+        blockedClients,
         idlePops,
         broker,
         trackedKeys);
@@ -161,8 +161,8 @@ public final class RedisEngine {
     return broker.channels();
   }
 
-  public int awaitedKeys() {
-    return waiters.awaitedKeys();
+  public int blockingKeyCount() {
+    return blockedClients.awaitedKeys();
   }
 
   public TrackedKeys trackedKeys() {
@@ -174,8 +174,8 @@ public final class RedisEngine {
   }
 
   /** Returns the memory budget for the read sets of all batches. */
-  ReadMemory memory() {
-    return lanes.memory();
+  ReadSetMemory readSetMemory() {
+    return lanes.readSetMemory();
   }
 
   /** Returns whether no command is in a lane or holds memory. */

@@ -80,14 +80,14 @@ public final class GeoCommands {
             -7,
             FIRST,
             "Returns the members in a circle or a box.",
-            GeoSearch.handler(Form.IN_OPTIONS, false),
+            GeoSearch.handler(Form.AREA_IN_OPTIONS, false),
             READONLY)
         .add(
             "GEOSEARCHSTORE destination source" + AREA + " [STOREDIST]",
             -8,
             KeyPositions.FIRST_TWO,
             "Stores the members in a circle or a box.",
-            GeoSearch.handler(Form.IN_OPTIONS, true),
+            GeoSearch.handler(Form.AREA_IN_OPTIONS, true),
             WRITE,
             notifies(KeyEvent.GEOSEARCHSTORE),
             DENYOOM)
@@ -126,7 +126,7 @@ public final class GeoCommands {
   }
 
   private static KeyPositions keysWithStoreOption(int firstOption) {
-    return new KeyPositions.FirstAndStored(
+    return new KeyPositions.FirstAndStoreOption(
         firstOption, List.of("STORE", "STOREDIST"), option -> option.equals("COUNT") ? 1 : 0);
   }
 

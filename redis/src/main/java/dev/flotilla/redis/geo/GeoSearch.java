@@ -26,7 +26,7 @@ final class GeoSearch {
   enum Form {
     AROUND_POINT,
     AROUND_MEMBER,
-    IN_OPTIONS
+    AREA_IN_OPTIONS
   }
 
   private enum Origin {
@@ -79,7 +79,7 @@ final class GeoSearch {
     this.form = form;
     this.mayStore = mayStore;
     this.options = new Options(arguments, 1);
-    this.destination = form == Form.IN_OPTIONS && mayStore ? options.next() : null;
+    this.destination = form == Form.AREA_IN_OPTIONS && mayStore ? options.next() : null;
     this.set = TreeZSet.open(context, options.next());
   }
 
@@ -95,7 +95,7 @@ final class GeoSearch {
   private void parseArguments() {
     if (form == Form.AROUND_MEMBER && !set.exists()) {
       var _ = options.next(3); // Redis ignores the member, radius and unit if the key is absent.
-    } else if (form != Form.IN_OPTIONS) {
+    } else if (form != Form.AREA_IN_OPTIONS) {
       readCenter(form == Form.AROUND_POINT ? Origin.FROMLONLAT : Origin.FROMMEMBER);
       readShape(Shape.BYRADIUS);
     }
@@ -122,7 +122,7 @@ final class GeoSearch {
    * alternative.
    */
   private <E extends Enum<E>> E checkExclusive(@Nullable E earlier, E choice) {
-    if (form != Form.IN_OPTIONS || (earlier != null && !earlier.equals(choice))) {
+    if (form != Form.AREA_IN_OPTIONS || (earlier != null && !earlier.equals(choice))) {
       throw Errors.syntax();
     }
     return choice;
@@ -136,10 +136,10 @@ final class GeoSearch {
   }
 
   private void readStore(boolean distances) {
-    if (!mayStore || (form == Form.IN_OPTIONS && !distances)) {
+    if (!mayStore || (form == Form.AREA_IN_OPTIONS && !distances)) {
       throw Errors.syntax();
     }
-    destination = form == Form.IN_OPTIONS ? destination : options.next();
+    destination = form == Form.AREA_IN_OPTIONS ? destination : options.next();
     storesDistance = distances;
   }
 
@@ -176,10 +176,10 @@ final class GeoSearch {
   private void validate(ByteString command) {
     if (destination != null && hasDetails()) {
       throw new CommandError(
-          (form == Form.IN_OPTIONS ? "ERR GEOSEARCHSTORE" : "ERR STORE option in GEORADIUS")
+          (form == Form.AREA_IN_OPTIONS ? "ERR GEOSEARCHSTORE" : "ERR STORE option in GEORADIUS")
               + " is not compatible with WITHDIST, WITHHASH and WITHCOORD options");
     }
-    if (form == Form.IN_OPTIONS && (origin == null || shape == null)) {
+    if (form == Form.AREA_IN_OPTIONS && (origin == null || shape == null)) {
       String choices = origin == null ? "FROMMEMBER or FROMLONLAT" : "BYRADIUS and BYBOX";
       throw Errors.quoting("ERR exactly one of " + choices + " can be specified for ", command, "");
     }
@@ -212,7 +212,7 @@ final class GeoSearch {
       return ZSetResults.store(
           context, destination, places.stream().map(this::toStoredMember).toList());
     }
-    context.charge(withCoordinates ? (long) COORDINATES_COST * places.size() : 0);
+    context.chargeWork(withCoordinates ? (long) COORDINATES_COST * places.size() : 0);
     return Reply.array(places.stream().map(this::describe).toList());
   }
 

@@ -94,7 +94,7 @@ final class PlaceFinder {
   /** Returns the members of the search area that are in the cells covering {@code subArea}. */
   private List<Place> scanCells(GeoArea subArea) {
     List<IndexRange> ranges = rankRanges(subArea);
-    context.limits().requireElements(size(ranges), 0);
+    context.limits().checkElementLimits(size(ranges), 0);
     examined = 0;
     examinedBytes = 0;
     List<Place> found = new ArrayList<>();
@@ -120,10 +120,10 @@ final class PlaceFinder {
   }
 
   private void examine(IndexRange range, List<Place> found) {
-    context.charge(range.length() * DISTANCE_COST);
+    context.chargeWork(range.length() * DISTANCE_COST);
     for (Scored scored : set.range(range.from(), range.to())) {
       examinedBytes += scored.member().size();
-      context.limits().requireElements(++examined, examinedBytes);
+      context.limits().checkElementLimits(++examined, examinedBytes);
       double distance = area.distanceIfInside(GeoPoint.ofScore(scored.score()));
       if (distance >= 0) {
         found.add(new Place(scored, distance));
@@ -132,7 +132,7 @@ final class PlaceFinder {
   }
 
   private void requireLoaded() {
-    if (set.incomplete()) {
+    if (set.hasMissingPages()) {
       throw NotReadYet.INSTANCE;
     }
   }

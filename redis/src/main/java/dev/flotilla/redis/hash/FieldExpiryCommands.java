@@ -14,7 +14,7 @@ import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.TimeScale;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.HashField;
-import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.tree.LazyFieldExpiry;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.view.CommandContext;
 import java.util.ArrayList;
@@ -33,7 +33,7 @@ public final class FieldExpiryCommands {
    * Requires the feature level (the cluster-wide format version) at which fields can have
    * deadlines.
    */
-  private static final CommandTrait STORES_DEADLINES = new CommandTrait.Level(Levels.V0_6);
+  private static final CommandTrait STORES_DEADLINES = new CommandTrait.RequiredLevel(Levels.V0_6);
 
   private FieldExpiryCommands() {}
 
@@ -132,7 +132,8 @@ public final class FieldExpiryCommands {
   private static Reply readDeadlines(
       CommandContext context, List<ByteString> arguments, TimeScale scale) {
     ByteString key = arguments.get(1);
-    TreeHash hash = LiveHashes.openToRead(context, key, arguments.subList(4, arguments.size()));
+    TreeHash hash =
+        LazyFieldExpiry.openHashToRead(context, key, arguments.subList(4, arguments.size()));
     List<Reply> replies = new ArrayList<>();
     for (ByteString name : FieldArguments.parseFieldsOnly(arguments)) {
       HashField field = hash.field(name);
@@ -140,7 +141,7 @@ public final class FieldExpiryCommands {
         replies.add(field == null ? FieldWrites.NO_FIELD : FieldWrites.NO_DEADLINE);
       } else {
         long millis =
-            field.expiresAtMillis() - scale.origin(() -> LiveHashes.now(context, key, hash));
+            field.expiresAtMillis() - scale.origin(() -> LazyFieldExpiry.now(context, key, hash));
         replies.add(Reply.integer(Math.ceilDiv(millis, scale.unitMillis)));
       }
     }

@@ -8,7 +8,7 @@ import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.command.TimeScale;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.HashField;
-import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.tree.LazyFieldExpiry;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.KeyEvent;
@@ -39,11 +39,11 @@ final class FieldWrites {
     this.context = context;
     this.arguments = arguments;
     this.key = arguments.get(1);
-    this.hash = LiveHashes.open(context, key);
+    this.hash = LazyFieldExpiry.openHash(context, key);
   }
 
   private long now() {
-    return LiveHashes.now(context, key, hash);
+    return LazyFieldExpiry.now(context, key, hash);
   }
 
   Reply hexpire(TimeScale scale) {
@@ -168,7 +168,7 @@ final class FieldWrites {
   private Reply save(Reply reply) {
     if (newDeadlines > 0) {
       // If most stored fields are expired, remove some, so that writers cannot outpace cleanup.
-      LiveHashes.limitBacklog(hash, newDeadlines);
+      LazyFieldExpiry.limitExpiredBacklog(hash, newDeadlines);
     }
     hash.save();
     events.forEach(event -> context.notifyKeyEvent(key, event));

@@ -4,8 +4,8 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
+import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
 
@@ -20,7 +20,7 @@ import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.LongDouble;
 import dev.flotilla.redis.tree.CollectionScan;
 import dev.flotilla.redis.tree.HashField;
-import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.tree.LazyFieldExpiry;
 import dev.flotilla.redis.tree.RandomSampling;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.view.CommandContext;
@@ -47,7 +47,7 @@ public final class HashCommands {
             "Sets fields, and counts the new ones.",
             HashCommands::hset,
             WRITE,
-            alwaysNotifies(KeyEvent.HSET),
+            notifiesEvenIfUnchanged(KeyEvent.HSET),
             DENYOOM,
             FAST)
         .add(
@@ -57,7 +57,7 @@ public final class HashCommands {
             "Sets fields.",
             HashCommands::hmset,
             WRITE,
-            alwaysNotifies(KeyEvent.HSET),
+            notifiesEvenIfUnchanged(KeyEvent.HSET),
             DENYOOM,
             FAST)
         .add(
@@ -86,7 +86,7 @@ public final class HashCommands {
             "Adds to a field's integer.",
             HashCommands::hincrby,
             WRITE,
-            alwaysNotifies(KeyEvent.HINCRBY),
+            notifiesEvenIfUnchanged(KeyEvent.HINCRBY),
             DENYOOM,
             FAST)
         .add(
@@ -96,7 +96,7 @@ public final class HashCommands {
             "Adds to a field's number.",
             HashCommands::hincrbyfloat,
             WRITE,
-            alwaysNotifies(KeyEvent.HINCRBYFLOAT),
+            notifiesEvenIfUnchanged(KeyEvent.HINCRBYFLOAT),
             DENYOOM,
             FAST)
         .add(
@@ -159,12 +159,13 @@ public final class HashCommands {
 
   /** Opens the hash, after expiring the fields whose deadline (expiry time) has passed. */
   private static TreeHash open(CommandContext context, List<ByteString> arguments) {
-    return LiveHashes.open(context, arguments.get(1));
+    return LazyFieldExpiry.openHash(context, arguments.get(1));
   }
 
   /** Opens the hash for a read command whose arguments after the key are all field names. */
   private static TreeHash openToRead(CommandContext context, List<ByteString> arguments) {
-    return LiveHashes.openToRead(context, arguments.get(1), arguments.subList(2, arguments.size()));
+    return LazyFieldExpiry.openHashToRead(
+        context, arguments.get(1), arguments.subList(2, arguments.size()));
   }
 
   private static Reply hset(CommandContext context, List<ByteString> arguments) {
@@ -278,7 +279,7 @@ public final class HashCommands {
     for (ByteString field : fields) {
       ByteString value = valueOf.apply(field);
       bytes += value == null ? 0 : value.size();
-      context.limits().requireElements(fields.size(), bytes);
+      context.limits().checkElementLimits(fields.size(), bytes);
       values.add(Reply.bulk(value));
     }
     return Reply.array(values);

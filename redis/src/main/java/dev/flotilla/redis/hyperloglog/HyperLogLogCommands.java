@@ -6,8 +6,8 @@ import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
+import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -75,13 +75,13 @@ public final class HyperLogLogCommands {
             "Adds the elements of other HyperLogLogs.",
             HyperLogLogCommands::merge,
             WRITE,
-            alwaysNotifies(KeyEvent.PFADD),
+            notifiesEvenIfUnchanged(KeyEvent.PFADD),
             DENYOOM,
             READS_STRINGS)
         .add(
             "PFDEBUG (GETREG | DECODE | ENCODING | TODENSE) key",
             3,
-            new KeyPositions.Range(2, 2, 1),
+            new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1),
             "Shows the registers or their encoding, or makes them dense.",
             HyperLogLogCommands::debug,
             WRITE,
@@ -91,7 +91,7 @@ public final class HyperLogLogCommands {
   }
 
   private static @Nullable HyperLogLogString find(CommandContext context, ByteString key) {
-    context.charge(REGISTERS_COST);
+    context.chargeWork(REGISTERS_COST);
     Item item = context.get(key, KeyType.STRING);
     return item == null ? null : new HyperLogLogString(item.value());
   }
@@ -106,7 +106,7 @@ public final class HyperLogLogCommands {
     HyperLogLog sketch = old.decode();
     boolean changed = found == null;
     for (ByteString element : new Options(arguments, 2).rest()) {
-      context.charge(element.size());
+      context.chargeWork(element.size());
       changed |= sketch.add(element);
     }
     if (changed) {
@@ -162,7 +162,7 @@ public final class HyperLogLogCommands {
       case "GETREG" -> {
         var _ = makeDense(context, key, found);
         byte[] registers = found.decode().registers;
-        context.charge((long) registers.length * Long.BYTES);
+        context.chargeWork((long) registers.length * Long.BYTES);
         yield Reply.array(
             IntStream.range(0, registers.length)
                 .mapToObj(i -> Reply.integer(registers[i]))

@@ -119,7 +119,7 @@ public final class GenericCommands {
         .add(
             "MEMORY|USAGE key [SAMPLES count]",
             -3,
-            new KeyPositions.Range(2, 2, 1),
+            new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1),
             "Estimates how many bytes a key's name and content take in one replica, before compression.",
             GenericCommands::memoryUsage,
             READONLY);

@@ -150,7 +150,7 @@ public final class ListingCommands {
    * commands, and deletes any number of keys in batches.
    */
   private static Reply flush(boolean all, CommandContext context, List<ByteString> arguments) {
-    context.requireMassDeletion(all ? "flushall" : "flushdb");
+    context.checkMassDeletionAllowed(all ? "flushall" : "flushdb");
     for (int database : Arguments.flushedDatabases(all, arguments, context.database())) {
       context.keyspace(database).clear();
     }

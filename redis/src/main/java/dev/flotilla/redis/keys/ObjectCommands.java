@@ -8,7 +8,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Integers;
-import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.tree.LazyFieldExpiry;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeList;
@@ -47,7 +47,7 @@ public final class ObjectCommands {
   private ObjectCommands() {}
 
   public static void register(CommandTable.Builder table) {
-    KeyPositions key = new KeyPositions.Range(2, 2, 1);
+    KeyPositions key = new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1);
     table
         .group(CommandGroup.GENERIC)
         .container("OBJECT", "Describes keys.")
@@ -103,7 +103,7 @@ public final class ObjectCommands {
           case LIST ->
               TreeList.open(context, key).bytes() <= MAX_LIST_BYTES ? LISTPACK : "quicklist";
           case SET -> setEncoding(TreeMembers.open(context, key));
-          case HASH -> hashEncoding(LiveHashes.open(context, key));
+          case HASH -> hashEncoding(LazyFieldExpiry.openHash(context, key));
           case ZSET ->
               isSmall(TreeZSet.open(context, key), MAX_MEMBERS, scored -> isShort(scored.member()))
                   ? LISTPACK

@@ -108,9 +108,9 @@ final class BatchKey {
   boolean hasUntracedWrite;
 
   /** The number of jobs that have accessed the key. */
-  int uses;
+  int accessingJobs;
 
-  int lastJob;
+  int lastAccessingJob;
 
   BatchKey(ByteString name) {
     this.name = name;
@@ -186,7 +186,7 @@ final class BatchKey {
     observed = false;
     trackedAfterWrite = false;
     hasUntracedWrite = false;
-    uses = 0;
-    lastJob = 0;
+    accessingJobs = 0;
+    lastAccessingJob = 0;
   }
 }

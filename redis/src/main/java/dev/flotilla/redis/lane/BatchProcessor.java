@@ -13,7 +13,7 @@ import dev.flotilla.redis.lane.FullQuotas.QuotaState;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
@@ -193,7 +193,7 @@ final class BatchProcessor {
     switch (outcome) {
       case BatchReader.Progress.COMPLETE -> run(reader);
       case BatchReader.Progress.KEY_CHANGED -> onConflict();
-      case BatchReader.Progress.WRITER_AHEAD -> yieldTo(RetryCause.WRITER_AHEAD);
+      case BatchReader.Progress.PENDING_WRITER -> yieldTo(RetryCause.PENDING_WRITER);
       case BatchReader.Progress.PROBES_MISSED -> endProbes();
       case BatchReader.Progress.NO_MEMORY -> {
         batch.setMemoryUsage(0);
@@ -216,17 +216,17 @@ final class BatchProcessor {
         new BatchWorkspace(context, reader.reads, reader, batch.jobs(), context.random.nextLong());
     LaneRun run = new LaneRun(workspace, batch.jobs(), QuotaChecker.of(fullQuotas));
     // The tier selects the thread: the event loop, or a worker for short or for long jobs.
-    if (workspace.tier == ExecutionTier.LOOP) {
+    if (workspace.tier == ExecutionTier.EVENT_LOOP) {
       run.run();
       afterRun(reader, run);
       return;
     }
     Workers workers = context.environment.workers();
-    boolean lengthy = workspace.tier.isLengthy();
+    boolean lengthy = workspace.tier.isLongRunning();
     long startNanos = context.nanoTime();
     try {
-      Handover.thenAccept(
-          Handover.run(run::run, lengthy ? workers.longTasks() : workers.shortTasks()),
+      LoopFutures.thenAccept(
+          LoopFutures.run(run::run, lengthy ? workers.longTasks() : workers.shortTasks()),
           this::runOnLoop,
           _ -> {
             if (lengthy) {
@@ -251,7 +251,7 @@ final class BatchProcessor {
       onConflict();
     } else if (run.needsHigherTier) {
       batch.jobs().get(run.jobsRun - 1).tier = workspace.tier.next();
-      if (workspace.tier.next().isLengthy()) {
+      if (workspace.tier.next().isLongRunning()) {
         batch.keepOnly(Math.max(1, run.jobsRun - 1)); // A long-running job runs alone.
       }
       run(reader);
@@ -281,7 +281,7 @@ final class BatchProcessor {
   private void nextRound(BatchReader reader, int completeJobs) {
     int rounds = reader.countRound();
     if (rounds >= MAX_REPEATED_ROUNDS && size() == 1 && batch.anyJob(Job::isMultiOrScript)) {
-      batch.jobs().getFirst().tier = ExecutionTier.WAITING;
+      batch.jobs().getFirst().tier = ExecutionTier.BLOCKING_WORKER;
     } else if (rounds >= MAX_SHARED_ROUNDS && size() > 1) {
       batch.keepOnly(Math.max(1, completeJobs));
       if (completeJobs > 0) {
@@ -340,7 +340,7 @@ final class BatchProcessor {
       return;
     }
     String limitError =
-        plan.limitError(context.maxTxnBytes(), context.largeJobs.maxOrdinaryRecords());
+        plan.limitError(context.maxTxnBytes(), context.largeJobOptions.maxOrdinaryRecords());
     if (limitError != null) {
       shrinkOrReject(limitError);
     } else if (run.workspace.reads.isSpeculative() && !plan.writes()) {
@@ -350,7 +350,7 @@ final class BatchProcessor {
     } else {
       committing = plan.writes();
       enterPhase(committing ? LatencyPhase.COMMITTING : LatencyPhase.READING);
-      Handover.thenAccept(
+      LoopFutures.thenAccept(
           committer.commit(batch, plan, runs == 1),
           this::runOnLoop,
           answer -> onCommit(run, plan, answer));
@@ -414,7 +414,7 @@ final class BatchProcessor {
   private void onConflict() {
     long now = context.nanoTime();
     if (lastReads != null) {
-      lastReads.keys().forEach(key -> context.speculation.recordConflict(key.name, now));
+      lastReads.keys().forEach(key -> context.speculativeReads.recordConflict(key.name, now));
     }
     context.events.conflict();
     batch.lane().recordConflict(now);

@@ -12,7 +12,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -65,7 +65,7 @@ final class BatchReader {
     /** A key that the commit would validate has already changed. */
     KEY_CHANGED,
     /** Another balancer's batch is about to write the keys. */
-    WRITER_AHEAD,
+    PENDING_WRITER,
     /**
      * The cache cannot serve a batch of probes (read-only trial runs of blocking commands), and a
      * snapshot read would compete with the writers of the keys.
@@ -182,7 +182,7 @@ final class BatchReader {
 
   /** Fetches a listing of keys, as SCAN and KEYS need. */
   private void list(DatabaseListing.Query query, Consumer<Outcome> next) {
-    Handover.thenAccept(
+    LoopFutures.thenAccept(
         context.listing.list(query, listBytes -> batch.setMemoryUsage(reads.bytes() + listBytes)),
         stepExecutor,
         result -> {
@@ -199,7 +199,7 @@ final class BatchReader {
   }
 
   private void readKeys(Consumer<Outcome> next) {
-    if (speculates && reads.speculate(context.speculation, context.nanoTime())) {
+    if (speculates && reads.speculate(context.speculativeReads, context.nanoTime())) {
       wantsSnapshot = false;
       if (!reads.hasPendingKeys()) {
         read(next);
@@ -267,7 +267,7 @@ final class BatchReader {
     wantsSnapshot = false;
     KvRequest.Txn request =
         snapshot ? KvRequest.Txn.ordered(ops, reservation) : nonSnapshotRead(ops, reservation);
-    Handover.thenAccept(
+    LoopFutures.thenAccept(
         context.router.execute(request, new CallOptions(timeoutNanos, null, batch)),
         stepExecutor,
         answer -> {
@@ -278,7 +278,7 @@ final class BatchReader {
               next.accept(Progress.KEY_CHANGED);
             }
           } else if (answer instanceof KvAnswer.KeyReserved) {
-            next.accept(Progress.WRITER_AHEAD);
+            next.accept(Progress.PENDING_WRITER);
           } else if (snapshot && failureOf(answer).code() == FailureCode.TOO_LARGE) {
             read(next); // Read in several requests instead, which the commit then validates.
           } else {

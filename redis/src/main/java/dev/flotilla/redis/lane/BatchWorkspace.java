@@ -44,7 +44,7 @@ final class BatchWorkspace {
 
   // The following two fields are null unless the job is large.
   final @Nullable LockingReader lockingReader;
-  final @Nullable LargeJobMemory memory;
+  final @Nullable LargeJobMemory largeJobMemory;
 
   final FullDiskPolicy diskPolicy = new FullDiskPolicy();
 
@@ -52,7 +52,7 @@ final class BatchWorkspace {
   final RandomGenerator stamps;
 
   /** The kind of thread that this run needs. */
-  ExecutionTier tier = ExecutionTier.LOOP;
+  ExecutionTier tier = ExecutionTier.EVENT_LOOP;
 
   /** The 1-based number of the running job. */
   int job;
@@ -116,9 +116,9 @@ final class BatchWorkspace {
       tier = ExecutionTier.max(tier, each.tier);
     }
     this.lockingReader = null;
-    this.memory = null;
+    this.largeJobMemory = null;
     this.writes = new WriteBuffer(null);
-    this.waitsForPages = tier == ExecutionTier.WAITING;
+    this.waitsForPages = tier == ExecutionTier.BLOCKING_WORKER;
     this.waitsForKeys = waitsForPages;
   }
 
@@ -129,17 +129,18 @@ final class BatchWorkspace {
       Job job,
       boolean waitsForPages,
       boolean waitsForKeys) {
-    long sharedBytes = job.stringBytes();
+    long argumentBytes = job.stringArgumentBytes();
     this.context = context;
     this.reader = null;
     this.lockingReader = lockingReader;
     this.reads = lockingReader.reads;
     this.stamps = new SplittableRandom(context.random.nextLong());
     this.tier = job.tier;
-    this.memory =
+    this.largeJobMemory =
         new LargeJobMemory(
-            job.maxLargeBytes, () -> lockingReader.heapBytes() + writtenBytesBeyond(sharedBytes));
-    this.writes = new WriteBuffer(memory);
+            job.largeJobMemoryLimit,
+            () -> lockingReader.heapBytes() + writtenBytesBeyond(argumentBytes));
+    this.writes = new WriteBuffer(largeJobMemory);
     this.waitsForPages = waitsForPages;
     this.waitsForKeys = waitsForKeys;
   }
@@ -148,8 +149,8 @@ final class BatchWorkspace {
    * Returns the written bytes, without the string values that share memory with the job's
    * arguments.
    */
-  private long writtenBytesBeyond(long sharedBytes) {
-    return Math.max(0, writes.bytes() - sharedBytes);
+  private long writtenBytesBeyond(long argumentBytes) {
+    return Math.max(0, writes.bytes() - argumentBytes);
   }
 
   static LimitExceeded timeLimitExceeded() {
@@ -231,14 +232,14 @@ final class BatchWorkspace {
     missedPage = false;
     missedKey = false;
     if (lockingReader != null && waitsForPages) {
-      reads.dropPagesAbove(context.largeJobs.memoryBytes() / 4);
+      reads.dropPagesAbove(context.largeJobOptions.memoryBytes() / 4);
     }
     return waitsForKeys ? !isDiscarded() : waitsForPages;
   }
 
   void endCommand() {
-    if (memory != null) {
-      memory.endCommand();
+    if (largeJobMemory != null) {
+      largeJobMemory.endCommand();
     }
   }
 
@@ -252,7 +253,7 @@ final class BatchWorkspace {
    * exhaust the job's memory.
    */
   boolean mayPredict() {
-    return missedKey && memory != null && !memory.isNearlyFull();
+    return missedKey && largeJobMemory != null && !largeJobMemory.isNearlyFull();
   }
 
   /**
@@ -295,7 +296,7 @@ final class BatchWorkspace {
    * few are exempt from the key limit.
    */
   BatchKey useInternal(ByteString name) {
-    if (reads.key(name).uses == 0 && internalKeys < EXEMPT_INTERNAL_KEYS) {
+    if (reads.key(name).accessingJobs == 0 && internalKeys < EXEMPT_INTERNAL_KEYS) {
       internalKeys++;
       usedKeys--;
     }
@@ -310,12 +311,12 @@ final class BatchWorkspace {
           "ERR a key may have at most " + RedisKeys.MAX_KEY_BYTES + " bytes with its prefix");
     }
     BatchKey key = reads.key(name);
-    if (key.lastJob != job) {
-      key.lastJob = job;
-      if (memory != null) {
-        key.uses++;
-        memory.check();
-      } else if (key.uses++ == 0 && ++usedKeys > TxnLimits.MAX_OPS) {
+    if (key.lastAccessingJob != job) {
+      key.lastAccessingJob = job;
+      if (largeJobMemory != null) {
+        key.accessingJobs++;
+        largeJobMemory.check();
+      } else if (key.accessingJobs++ == 0 && ++usedKeys > TxnLimits.MAX_OPS) {
         throw JobLimits.ORDINARY.exceeded(EngineErrors.TOO_MANY_KEYS);
       }
     }
@@ -384,7 +385,7 @@ final class BatchWorkspace {
       bytes +=
           item == null
               ? key.name.size()
-              : KeyBytes.of(key.name, item.type().stored(), item.value());
+              : KeyBytes.of(key.name, item.type().storedType(), item.value());
     }
     return bytes;
   }

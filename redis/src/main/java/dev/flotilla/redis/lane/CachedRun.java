@@ -40,7 +40,7 @@ public final class CachedRun {
     }
     reads.accept(keys, lookup, true);
     BatchWorkspace workspace = new BatchWorkspace(context, reads, null, jobs, random.nextLong());
-    if (workspace.tier != ExecutionTier.LOOP) {
+    if (workspace.tier != ExecutionTier.EVENT_LOOP) {
       return null;
     }
     LaneRun run = new LaneRun(workspace, jobs, QuotaChecker.NONE);
@@ -53,8 +53,8 @@ public final class CachedRun {
     for (Job job : jobs) {
       // Only the regular path validates reads, and reports denied or audited key accesses.
       if (!job.result.independentOfCommit
-          || job.result.denial != null
-          || !job.result.undeclared.isEmpty()) {
+          || job.result.deniedAccess != null
+          || !job.result.undeclaredAccesses.isEmpty()) {
         return null;
       }
       replies.add(job.result.reply);

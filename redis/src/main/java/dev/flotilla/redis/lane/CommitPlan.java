@@ -110,7 +110,7 @@ final class CommitPlan {
   }
 
   private static int primaryPriority(BatchKey key, Command op) {
-    return 2 * key.uses + (op.hasCheck() ? 0 : 1);
+    return 2 * key.accessingJobs + (op.hasCheck() ? 0 : 1);
   }
 
   List<Command> ops() {
@@ -191,9 +191,9 @@ final class CommitPlan {
           || op.hasTouch()
           || op.getPut().getTtlMillis() != 0
           || (op.hasPut() && key.committedRevision == 0)) {
-        context.speculation.forget(key.name);
+        context.speculativeReads.forget(key.name);
       } else {
-        context.speculation.remember(key, key.committedRevision);
+        context.speculativeReads.remember(key, key.committedRevision);
       }
     }
     for (BatchKey key : reads.keys()) {
@@ -293,7 +293,7 @@ final class CommitPlan {
         Put.newBuilder()
             .setKey(name)
             .setValue(item.value())
-            .setType(item.type().stored())
+            .setType(item.type().storedType())
             .setExpiresAtMillis(item.expiresAtMillis())
             .setTtlMillis(version.ttlMillis())
             .setKeepParts(item.type() != KeyType.STRING && !version.partsDropped());

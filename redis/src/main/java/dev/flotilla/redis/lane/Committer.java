@@ -46,11 +46,11 @@ final class Committer {
   private final GroupCommit<SharedCommit.Member> singleKeyWrites;
   private final GroupCommit<SharedCommit.Member> transactions;
 
-  private volatile long suspendedUntilNanos;
+  private volatile long sharingSuspendedUntilNanos;
 
   Committer(LaneContext context) {
     this.context = context;
-    this.suspendedUntilNanos = context.nanoTime();
+    this.sharingSuspendedUntilNanos = context.nanoTime();
     this.singleKeyWrites = newQueue(writes -> SharedCommit.sendWrites(context, writes));
     this.transactions = newQueue(this::sendTransactions);
   }
@@ -102,11 +102,11 @@ final class Committer {
   private boolean maySharePlan(CommitPlan plan) {
     return plan.ops().size() <= SharedCommit.MAX_OPS / 2
         && plan.writesOnlyWholeUserKeys()
-        && !(plan.validates() && context.nanoTime() - suspendedUntilNanos < 0);
+        && !(plan.validates() && context.nanoTime() - sharingSuspendedUntilNanos < 0);
   }
 
   private void suspendSharing() {
-    suspendedUntilNanos = context.nanoTime() + SUSPENSION_NANOS;
+    sharingSuspendedUntilNanos = context.nanoTime() + SUSPENSION_NANOS;
   }
 
   private static CompletableFuture<KvAnswer> enqueue(

@@ -274,7 +274,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public JobLimits limits() {
-    return workspace.memory == null ? JobLimits.ORDINARY : workspace.memory;
+    return workspace.largeJobMemory == null ? JobLimits.ORDINARY : workspace.largeJobMemory;
   }
 
   @Override

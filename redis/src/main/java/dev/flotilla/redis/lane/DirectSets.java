@@ -11,7 +11,7 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.redis.command.PlainSet;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
@@ -61,7 +61,7 @@ public final class DirectSets {
    */
   public boolean trySend(Invocation command, JobSource source, Consumer<JobResult> onResult) {
     if (command.plainSet() == null
-        || context.notifications.wantsNotes()
+        || context.notifications.wantsKeyspaceEvents()
         || command.keys().getFirst().size() > RedisKeys.MAX_KEY_BYTES
         || !context.keysInUse.acquireIfFree(command.keys().getFirst())) {
       return false;
@@ -103,7 +103,7 @@ public final class DirectSets {
       var answers = context.router.executeAll(writes, context.callOptions(this));
       for (int i = 0; i < sets.size(); i++) {
         int index = i;
-        Handover.thenAccept(answers.get(i), link.loop(), answer -> onResponse(index, answer));
+        LoopFutures.thenAccept(answers.get(i), link.loop(), answer -> onResponse(index, answer));
       }
     }
 
@@ -131,8 +131,8 @@ public final class DirectSets {
     private void notifyKeyWritten(ByteString key) {
       // In the metrics, this SET is a batch of one command whose handler never ran.
       context.events.batchEnded(1, 0);
-      context.speculation.forget(key);
-      context.waiters.changed(key, KeyType.STRING);
+      context.speculativeReads.forget(key);
+      context.blockedClients.changed(key, KeyType.STRING);
     }
 
     /**

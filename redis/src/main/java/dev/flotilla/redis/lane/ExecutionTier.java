@@ -8,16 +8,16 @@ import java.util.concurrent.TimeUnit;
  */
 enum ExecutionTier {
   /** Runs on an event loop, which many connections share. */
-  LOOP(512 << 10, 5),
+  EVENT_LOOP(512 << 10, 5),
   /** Runs on the worker threads for short jobs. */
-  BRIEF(16 << 20, 100),
+  SHORT_WORKER(16 << 20, 100),
   /** Runs on the worker threads for long jobs, and is not batched with other jobs. */
-  LENGTHY(Long.MAX_VALUE, Long.MAX_VALUE),
+  LONG_WORKER(Long.MAX_VALUE, Long.MAX_VALUE),
   /**
-   * Runs like {@link #LENGTHY}, but blocks on each record that is not loaded yet, instead of
+   * Runs like {@link #LONG_WORKER}, but blocks on each record that is not loaded yet, instead of
    * restarting after the record is read.
    */
-  WAITING(Long.MAX_VALUE, Long.MAX_VALUE);
+  BLOCKING_WORKER(Long.MAX_VALUE, Long.MAX_VALUE);
 
   /** The maximum total size of the values and B+tree pages that one job reads and writes. */
   final long maxBytes;
@@ -30,12 +30,12 @@ enum ExecutionTier {
     this.maxNanos = TimeUnit.MILLISECONDS.toNanos(maxMillis);
   }
 
-  boolean isLengthy() {
-    return this == LENGTHY || this == WAITING;
+  boolean isLongRunning() {
+    return this == LONG_WORKER || this == BLOCKING_WORKER;
   }
 
   ExecutionTier next() {
-    return this == LOOP ? BRIEF : LENGTHY;
+    return this == EVENT_LOOP ? SHORT_WORKER : LONG_WORKER;
   }
 
   static ExecutionTier max(ExecutionTier one, ExecutionTier other) {

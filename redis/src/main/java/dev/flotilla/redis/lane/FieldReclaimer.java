@@ -16,9 +16,9 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.syntax.Integers;
-import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.tree.LazyFieldExpiry;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.text.OneLine;
@@ -47,7 +47,7 @@ public final class FieldReclaimer {
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long IDLE_PAUSE_MILLIS = 10_000;
   private static final int KEYS_PER_PAGE = 64;
-  private static final int MAX_BUSY_KEYS = 4 * KEYS_PER_PAGE;
+  private static final int MAX_KEYS_IN_PROGRESS = 4 * KEYS_PER_PAGE;
 
   /** The number of fields to remove per page of keys, divided evenly among the page's jobs. */
   private static final int FIELDS_PER_PAGE = 1_024;
@@ -65,7 +65,7 @@ public final class FieldReclaimer {
               "Removes expired fields, and tells whether more are left.",
               (context, arguments) ->
                   Reply.flag(
-                      LiveHashes.reclaim(
+                      LazyFieldExpiry.reclaim(
                           context, arguments.get(1), (int) Arguments.integer(arguments.get(2)))),
               CommandFlag.WRITE)
           .last();
@@ -76,7 +76,7 @@ public final class FieldReclaimer {
   private final WarningLimit warnings;
   private final LaneScheduler lanes;
   private final Map<Integer, GroupPoller> pollers = new ConcurrentHashMap<>();
-  private long epoch;
+  private long slotTableEpoch;
 
   public FieldReclaimer(LaneContext context, LaneScheduler lanes) {
     this.context = context;
@@ -98,9 +98,9 @@ public final class FieldReclaimer {
     for (int group : slots.groups()) {
       GroupPoller poller = pollers.computeIfAbsent(group, GroupPoller::new);
       // A slot migration may have brought in keys that are due.
-      poller.pollWithin(slots.epoch() == epoch ? Long.MAX_VALUE : 0);
+      poller.pollWithin(slots.epoch() == slotTableEpoch ? Long.MAX_VALUE : 0);
     }
-    epoch = slots.epoch();
+    slotTableEpoch = slots.epoch();
   }
 
   /**
@@ -125,7 +125,7 @@ public final class FieldReclaimer {
         new Invocation(RECLAIM, arguments, KeyPermissions.ALL, List.of(key), false, null);
     CompletableFuture<Reply> reply = new CompletableFuture<>();
     JobSource source = new JobSource();
-    source.isReclaimer = true;
+    source.reclaimsExpiredFields = true;
     lanes.add(
         new Job(source, List.of(command), database, null, result -> reply.complete(result.reply())),
         null);
@@ -185,12 +185,13 @@ public final class FieldReclaimer {
         hasBacklog = false;
       }
       ListDueKeys list = ListDueKeys.newBuilder().setFrom(cursor).setLimit(KEYS_PER_PAGE).build();
-      Handover.thenAccept(
+      LoopFutures.thenAccept(
           context.router.execute(
-              new KvRequest.DueKeys(group, list), ClusterTimeouts.callOptions(context.router)),
+              new KvRequest.ExpiredFieldKeys(group, list),
+              ClusterTimeouts.callOptions(context.router)),
           context.environment.loop(),
           answer -> {
-            if (answer instanceof KvAnswer.DueKeys due) {
+            if (answer instanceof KvAnswer.ExpiredFieldKeys due) {
               reclaimAll(due.page(), startNanos);
             } else {
               pause(TICK_NANOS);
@@ -206,7 +207,7 @@ public final class FieldReclaimer {
       List<ByteString> keys =
           page.getKeysList().stream()
               .filter(key -> !busyKeys.contains(key))
-              .limit(MAX_BUSY_KEYS - busyKeys.size())
+              .limit(MAX_KEYS_IN_PROGRESS - busyKeys.size())
               .toList();
       busyKeys.addAll(keys);
       CompletableFuture<Boolean> done =
@@ -220,7 +221,7 @@ public final class FieldReclaimer {
       if (!keys.isEmpty()) {
         context.schedule(TICK_NANOS, () -> done.complete(false));
       }
-      Handover.thenAccept(
+      LoopFutures.thenAccept(
           done,
           context.environment.loop(),
           _ -> {

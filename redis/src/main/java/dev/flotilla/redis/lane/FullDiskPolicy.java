@@ -43,7 +43,7 @@ final class FullDiskPolicy {
     grows |= !commandFreesSpace;
   }
 
-  void recordExpiry() {
+  void recordFieldExpiry() {
     shrinks = true;
   }
 

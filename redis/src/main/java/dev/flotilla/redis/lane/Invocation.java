@@ -60,7 +60,7 @@ public record Invocation(
    */
   public boolean writes() {
     return spec.has(CommandFlag.WRITE)
-        && (!(spec.keyPositions() instanceof KeyPositions.FirstAndStored positions)
+        && (!(spec.keyPositions() instanceof KeyPositions.FirstAndStoreOption positions)
             || positions.hasDestination(arguments));
   }
 

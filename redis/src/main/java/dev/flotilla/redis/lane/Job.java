@@ -69,13 +69,13 @@ public final class Job {
   ExecutionTier tier;
 
   /** The memory limit that applies if this job runs as a large job. */
-  long maxLargeBytes;
+  long largeJobMemoryLimit;
 
   /** The result of the latest run. */
   JobResult result;
 
   /** Whether the job must stay queued, because something outside the lanes has to finish first. */
-  boolean suspended;
+  boolean awaitsPrerequisite;
 
   /** Whether the job runs alone, because a Raft group has rejected a batch that contained it. */
   boolean isolated;
@@ -143,7 +143,9 @@ public final class Job {
     this.runsScript = script;
     this.mayWrite = writes;
     this.tier =
-        script || argumentCount > MAX_ARGUMENTS_ON_LOOP ? ExecutionTier.BRIEF : ExecutionTier.LOOP;
+        script || argumentCount > MAX_ARGUMENTS_ON_LOOP
+            ? ExecutionTier.SHORT_WORKER
+            : ExecutionTier.EVENT_LOOP;
   }
 
   /**
@@ -204,7 +206,7 @@ public final class Job {
    * Returns the size of the arguments that string commands will probably store without copying
    * them.
    */
-  long stringBytes() {
+  long stringArgumentBytes() {
     return commands.stream()
         .filter(command -> command.spec().group() == CommandGroup.STRING)
         .mapToLong(Invocation::bytes)
@@ -221,7 +223,7 @@ public final class Job {
   }
 
   boolean runsAlone() {
-    return isolated || tier.isLengthy();
+    return isolated || tier.isLongRunning();
   }
 
   boolean isMultiOrScript() {
@@ -260,17 +262,17 @@ public final class Job {
   }
 
   private void auditUndeclaredKeys() {
-    if (result.undeclared.isEmpty()) {
+    if (result.undeclaredAccesses.isEmpty()) {
       return;
     }
     // Writes come first, because a line of the audit log holds a limited number of keys.
     Map<String, Set<ByteString>> lines = new LinkedHashMap<>();
-    result.undeclared.stream()
+    result.undeclaredAccesses.stream()
         .filter(access -> !audited.contains(access))
         .sorted(Comparator.comparing(access -> !access.write()))
         .forEach(
             use -> lines.computeIfAbsent(use.command(), _ -> new LinkedHashSet<>()).add(use.key()));
-    audited = result.undeclared;
+    audited = result.undeclaredAccesses;
     KeyPermissions permissions = commands.getFirst().permissions();
     auditFailed =
         !lines.entrySet().stream()
@@ -286,14 +288,15 @@ public final class Job {
 
   void failWithLimit(LimitExceeded limit) {
     setReply(limit.reply(), CommandOutcome.ANSWERED);
-    result.exceeded = limit;
+    result.exceededLimit = limit;
   }
 
   /**
    * Reports the limit that the final run exceeded, if any. Quota rejections are counted separately.
    */
   void reportLimit(EngineEvents events) {
-    LimitExceeded exceeded = result.exceeded != null ? result.exceeded : result.exceededByCommand;
+    LimitExceeded exceeded =
+        result.exceededLimit != null ? result.exceededLimit : result.exceededByCommand;
     if (exceeded != null && !exceeded.text().startsWith("OOM ")) {
       String command = watched == null ? commands.getFirst().spec().name() : "exec";
       events.limitExceeded(

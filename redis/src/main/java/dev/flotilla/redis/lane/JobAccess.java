@@ -44,9 +44,9 @@ final class JobAccess {
     this.workspace = workspace;
     this.result = job.result;
     this.scriptReads = job.runsScript ? new ScriptReads() : null;
-    boolean notifies = workspace.context.notifications.wantsNotes() && job.mayWrite();
+    boolean notifies = workspace.context.notifications.wantsKeyspaceEvents() && job.mayWrite();
     this.trace =
-        notifies || job.source.tracksKeys || job.source.isReclaimer
+        notifies || job.source.tracksKeys || job.source.reclaimsExpiredFields
             ? new JobTrace(workspace, job)
             : null;
   }
@@ -72,7 +72,7 @@ final class JobAccess {
     } finally {
       permissions = callerPermissions;
     }
-    workspace.diskPolicy.recordExpiry();
+    workspace.diskPolicy.recordFieldExpiry();
     trace.recordFieldExpiry(key);
   }
 
@@ -86,8 +86,9 @@ final class JobAccess {
         declaredKeys = new LinkedHashSet<>(Objects.requireNonNull(command).keys());
       }
       if (!declaredKeys.contains(name)) {
-        result.undeclared = result.undeclared.isEmpty() ? new LinkedHashSet<>() : result.undeclared;
-        result.undeclared.add(access(name, write));
+        result.undeclaredAccesses =
+            result.undeclaredAccesses.isEmpty() ? new LinkedHashSet<>() : result.undeclaredAccesses;
+        result.undeclaredAccesses.add(access(name, write));
       }
     }
   }
@@ -99,8 +100,8 @@ final class JobAccess {
   }
 
   CommandError deny(ByteString name, boolean write, String error) {
-    if (result.denial == null) {
-      result.denial = access(name, write);
+    if (result.deniedAccess == null) {
+      result.deniedAccess = access(name, write);
     }
     return new CommandError(error);
   }

@@ -76,7 +76,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     this.access = access;
     this.quotas = quotas;
     this.predictor =
-        workspace.memory == null ? null : new ReplyPredictor(workspace.reads.keys().size());
+        workspace.largeJobMemory == null ? null : new ReplyPredictor(workspace.reads.keys().size());
   }
 
   /**
@@ -97,15 +97,16 @@ final class JobContext extends DatabaseView implements CommandContext {
     MultiReplies replySize = new MultiReplies();
 
     for (Invocation command : job.commands) {
-      if (checkTime() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS) && workspace.memory == null) {
+      if (checkTime() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)
+          && workspace.largeJobMemory == null) {
         throw new LimitExceeded(
             RedisLimit.TIME,
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
       replies.add(command.local() ? Reply.NULL : run(command));
       boolean fits = replySize.add(replies.getLast());
-      if (workspace.memory != null) {
-        workspace.memory.setReplyBytes(replySize.bytes());
+      if (workspace.largeJobMemory != null) {
+        workspace.largeJobMemory.setReplyBytes(replySize.bytes());
       } else if (!fits) {
         throw limits().exceeded(MultiReplies.TOO_LARGE);
       }
@@ -122,7 +123,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     if (nanos > workspace.tier.maxNanos) {
       throw NeedsMoreTime.INSTANCE;
     }
-    if (workspace.memory != null && nanos > LargeAttempt.MAX_IDLE_NANOS) {
+    if (workspace.largeJobMemory != null && nanos > LargeAttempt.MAX_IDLE_NANOS) {
       throw BatchWorkspace.timeLimitExceeded();
     }
     return nanos;
@@ -309,7 +310,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   @Override
-  public void requireMassDeletion(String command) {
+  public void checkMassDeletionAllowed(String command) {
     if (!access.permissions.mayMassDelete()) {
       throw access.deny(prefix, true, EngineErrors.massDeletionDenied(command));
     }
@@ -342,7 +343,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   @Override
-  public void charge(long bytes) {
+  public void chargeWork(long bytes) {
     access.countBytes(bytes);
   }
 
@@ -360,7 +361,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       workspace.requireLoaded(key);
       revisions.put(key.name, key.changeRevision);
     }
-    result.revisions = revisions;
+    result.watchedRevisions = revisions;
   }
 
   @Override
@@ -380,7 +381,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   /** Returns a view of the internal keys, such as those of stored scripts. */
   @Override
-  public KeyView internal() {
+  public KeyView internalKeys() {
     return new DatabaseView(workspace, RedisKeys.ROOT, null);
   }
 
@@ -403,8 +404,8 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   @Override
-  public boolean mustBeBrief() {
-    return !workspace.tier.isLengthy();
+  public boolean isOnShortTaskThread() {
+    return !workspace.tier.isLongRunning();
   }
 
   @Override
@@ -425,11 +426,11 @@ final class JobContext extends DatabaseView implements CommandContext {
   @Override
   public Reply block(
       List<ByteString> keys, long timeoutMillis, Reply onTimeout, List<ByteString> retryArguments) {
-    return blockInGroup(null, keys, timeoutMillis, onTimeout, retryArguments);
+    return blockInConsumerGroup(null, keys, timeoutMillis, onTimeout, retryArguments);
   }
 
   @Override
-  public Reply blockInGroup(
+  public Reply blockInConsumerGroup(
       @Nullable ByteString group,
       List<ByteString> keys,
       long timeoutMillis,
@@ -510,7 +511,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   }
 
   @Override
-  public RedisRelease release() {
+  public RedisRelease redisRelease() {
     return workspace.context.environment.release().get();
   }
 

@@ -36,7 +36,7 @@ public final class JobResult {
   boolean independentOfCommit;
 
   /** The accesses to keys that the command did not declare, if the audit log requires them. */
-  Set<Access> undeclared = Set.of();
+  Set<Access> undeclaredAccesses = Set.of();
 
   /** The audit log descriptions of this run's flushes. */
   Set<String> massDeletions = Set.of();
@@ -45,12 +45,12 @@ public final class JobResult {
   @Nullable LimitExceeded exceededByCommand;
 
   boolean needsRegularRun;
-  Map<ByteString, Long> revisions = Map.of();
+  Map<ByteString, Long> watchedRevisions = Map.of();
   Map<ByteString, Long> keysRead = Map.of();
   Map<ByteString, Long> keysChanged = Map.of();
   Map<ByteString, Long> scriptReads = Map.of();
-  @Nullable LimitExceeded exceeded;
-  @Nullable Access denial;
+  @Nullable LimitExceeded exceededLimit;
+  @Nullable Access deniedAccess;
   @Nullable Blocked blocked;
   @Nullable PhaseTimer timer;
 
@@ -70,7 +70,8 @@ public final class JobResult {
    * Returns whether the rest of the pipeline must not run, because the client may send it again.
    */
   public boolean endsPipeline(JobSource source) {
-    return outcome.isRefusal() || (outcome == CommandOutcome.UNKNOWN && source.hasEndedInput());
+    return outcome.isTransientFailure()
+        || (outcome == CommandOutcome.UNKNOWN && source.hasEndedInput());
   }
 
   /** Returns the database that is selected after the job. */
@@ -79,13 +80,13 @@ public final class JobResult {
   }
 
   /** Returns the change revisions that a WATCH has read. */
-  public Map<ByteString, Long> revisions() {
-    return revisions;
+  public Map<ByteString, Long> watchedRevisions() {
+    return watchedRevisions;
   }
 
   /** Returns the first access for which the caller lacked permission, or null if there was none. */
-  public @Nullable Access denial() {
-    return denial;
+  public @Nullable Access deniedAccess() {
+    return deniedAccess;
   }
 
   public @Nullable PhaseTimer timer() {

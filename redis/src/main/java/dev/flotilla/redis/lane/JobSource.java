@@ -27,13 +27,13 @@ public final class JobSource {
    * The ID that tags the connection's writes for CLIENT TRACKING NOLOOP, or 0 if writes are not
    * tagged.
    */
-  long origin;
+  long noLoopId;
 
   /**
    * Whether this source submits the background jobs that remove expired hash fields, and has no
    * client.
    */
-  boolean isReclaimer;
+  boolean reclaimsExpiredFields;
 
   /**
    * The number of bytes that the connection's commands already use of the balancer's memory budget
@@ -46,7 +46,7 @@ public final class JobSource {
 
   public void setTracking(boolean enabled, long originId) {
     tracksKeys = enabled;
-    origin = originId;
+    noLoopId = originId;
   }
 
   /** Records that no further command will arrive, so the client may have disconnected. */

@@ -219,10 +219,12 @@ final class JobTrace {
     // A continuous export of changes to another server uses the note to distinguish field expiry
     // from client writes, so the note must then list all events.
     boolean hasExpiry =
-        traces.stream().anyMatch(trace -> trace.hasExpiredFields || trace.job.source.isReclaimer);
+        traces.stream()
+            .anyMatch(trace -> trace.hasExpiredFields || trace.job.source.reclaimsExpiredFields);
     for (JobTrace trace : traces) {
       JobSource source = trace.job.source;
-      boolean isWanted = source.origin != 0 || trace.workspace.context.notifications.wantsNotes();
+      boolean isWanted =
+          source.noLoopId != 0 || trace.workspace.context.notifications.wantsKeyspaceEvents();
       trace.changed.forEach((key, events) -> {
         if (isWanted || (hasExpiry && !key.hasUntracedWrite)) {
           notes.computeIfAbsent(key, _ -> newNote(key, source, traces)).events().addAll(events);
@@ -250,7 +252,8 @@ final class JobTrace {
     Predicate<JobTrace> accessedBySource =
         trace -> trace.job.source == source && trace.accessedKeys.contains(key);
     boolean isOnlyAccessor =
-        source.origin != 0 && traces.stream().filter(accessedBySource).count() == key.uses;
-    return new ChangeNote(isOnlyAccessor ? source.origin : 0, new ArrayList<>());
+        source.noLoopId != 0
+            && traces.stream().filter(accessedBySource).count() == key.accessingJobs;
+    return new ChangeNote(isOnlyAccessor ? source.noLoopId : 0, new ArrayList<>());
   }
 }

@@ -178,7 +178,7 @@ final class Lane {
   /** Returns the connection or key that the job must wait for, or null if the job can run. */
   private @Nullable Assignment blockerOf(Job job) {
     Assignment connection = job.source.assignment;
-    if (job.suspended || connection.stalledJobs > 0 || barriers.containsKey(connection)) {
+    if (job.awaitsPrerequisite || connection.stalledJobs > 0 || barriers.containsKey(connection)) {
       return connection;
     }
     for (Assignment key : job.assignments) {

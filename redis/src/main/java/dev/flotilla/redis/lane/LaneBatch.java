@@ -99,7 +99,7 @@ final class LaneBatch implements RetryPolicy {
    * balancer's limit.
    */
   boolean setMemoryUsage(long bytes) {
-    boolean fits = context.memory.resize(memoryBytes, bytes);
+    boolean fits = context.readSetMemory.resize(memoryBytes, bytes);
     memoryBytes = bytes;
     return fits;
   }

@@ -17,8 +17,8 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.IoLoop;
+import dev.flotilla.redis.runtime.LargeCommandMemory;
 import dev.flotilla.redis.runtime.LargeJobOptions;
-import dev.flotilla.redis.runtime.LargeMemory;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.Item;
@@ -46,15 +46,15 @@ public final class LaneContext {
   final KvService router;
   final CommandTable table;
   final IntSupplier maxValueBytes;
-  final LargeJobOptions largeJobs;
-  public final LargeMemory largeMemory;
+  final LargeJobOptions largeJobOptions;
+  public final LargeCommandMemory largeJobBudget;
   final EngineEnvironment environment;
   final EngineEvents events;
 
   /** Lists a database's keys for commands such as SCAN and KEYS. */
   final DatabaseListing listing;
 
-  final Waiters waiters;
+  final Waiters blockedClients;
   final Channels channels;
   final NotificationSetting notifications;
   final RandomGenerator random;
@@ -74,13 +74,13 @@ public final class LaneContext {
    * Possibly stale records that a batch may use instead of reading, because its commit validates
    * them.
    */
-  final SpeculativeReads speculation;
+  final SpeculativeReads speculativeReads;
 
   /** The keys that have commands in flight. */
   final KeysInUse keysInUse = new KeysInUse();
 
   /** The memory budget for the read sets of all batches. */
-  final ReadMemory memory = new ReadMemory();
+  final ReadSetMemory readSetMemory = new ReadSetMemory();
 
   /** The storage quotas that have recently rejected a commit. */
   final FullQuotas fullQuotas = new FullQuotas(this::nanoTime);
@@ -90,31 +90,31 @@ public final class LaneContext {
       RollCalls recordCache,
       CommandTable table,
       IntSupplier maxValueBytes,
-      LargeJobOptions largeJobs,
+      LargeJobOptions largeJobOptions,
       EngineEnvironment environment,
       EngineEvents events,
       DatabaseListing listing,
-      Waiters waiters,
+      Waiters blockedClients,
       Broker broker,
       ObjLongConsumer<ByteString> fieldExpiryListener,
       RandomGenerator random) {
     this.router = router;
     this.table = table;
-    this.largeJobs = largeJobs;
-    this.largeMemory = new LargeMemory(largeJobs.memoryBytes());
-    this.pageCache = new PageCache(() -> PAGE_CACHE_BYTES + largeMemory.lendableBytes());
-    largeMemory.setReclaimAction(pageCache::trim);
+    this.largeJobOptions = largeJobOptions;
+    this.largeJobBudget = new LargeCommandMemory(largeJobOptions.memoryBytes());
+    this.pageCache = new PageCache(() -> PAGE_CACHE_BYTES + largeJobBudget.lendableBytes());
+    largeJobBudget.setReclaimAction(pageCache::trim);
     this.maxValueBytes = maxValueBytes;
     this.environment = environment;
     this.events = events;
     this.listing = listing;
-    this.waiters = waiters;
+    this.blockedClients = blockedClients;
     this.channels = broker.channels();
     this.notifications = broker.notifications();
     this.random = random;
     this.fieldExpiryListener = fieldExpiryListener;
     this.recordCache = recordCache;
-    this.speculation = new SpeculativeReads(recordCache);
+    this.speculativeReads = new SpeculativeReads(recordCache);
   }
 
   boolean hasLargeTransactions() {
@@ -143,7 +143,7 @@ public final class LaneContext {
    */
   void notifyKeyWritten(BatchKey key) {
     Item item = key.current();
-    waiters.changed(key.name, item == null ? null : item.type());
+    blockedClients.changed(key.name, item == null ? null : item.type());
     FieldExpiry fields = item == null ? null : item.fieldExpiry();
     if (fields != null && fields.dueAt() != 0) {
       fieldExpiryListener.accept(
@@ -156,7 +156,7 @@ public final class LaneContext {
   <T> GroupCommit<T> groupCommit(IoLoop loop, Consumer<List<T>> send) {
     return new GroupCommit<>(
         environment.router(),
-        router::distanceNanos,
+        router::wanRttNanos,
         flush -> loop.execute(() -> loop.afterPendingInput(flush)),
         send);
   }

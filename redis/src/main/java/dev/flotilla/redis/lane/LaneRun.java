@@ -97,7 +97,7 @@ final class LaneRun {
     } catch (RunAborted | RuntimeException e) {
       workspace.writes.rollBack(start);
       result.database = job.database;
-      result.exceeded = e instanceof LimitExceeded limit ? limit : null;
+      result.exceededLimit = e instanceof LimitExceeded limit ? limit : null;
       result.reply = handleFailure(e);
     }
     if (access.scriptReads != null) {
@@ -130,17 +130,18 @@ final class LaneRun {
    */
   CommitPlan plan(@Nullable ByteString contendedKey) {
     CommitPlan plan =
-        new CommitPlan(workspace.reads, contendedKey, messages(), notes(), freesSpace());
+        new CommitPlan(
+            workspace.reads, contendedKey, pubSubWrites(), encodedKeyEvents(), freesSpace());
     quotas.markChecked(plan.ops(), context.router.layout().level());
     return plan;
   }
 
-  List<Command> messages() {
+  List<Command> pubSubWrites() {
     return workspace.writes.messageWrites(context.maxValueBytes.getAsInt());
   }
 
   /** Returns the encoded keyspace events to attach to the write of each key. */
-  Map<BatchKey, ByteString> notes() {
+  Map<BatchKey, ByteString> encodedKeyEvents() {
     return JobTrace.encodeNotes(traces);
   }
 
@@ -156,7 +157,7 @@ final class LaneRun {
    * Returns a write of a large (multi-step) transaction with the flags that exempt it from the
    * full-disk and quota checks, where these apply.
    */
-  Command withExemptionFlags(Command write) {
+  Command withDiskAndQuotaExemptions(Command write) {
     List<Command> ops =
         Arrays.asList(freesSpace() ? write.toBuilder().setMakesRoom(true).build() : write);
     quotas.markChecked(ops, Levels.V0_6);

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -46,12 +46,12 @@ public final class LaneScheduler {
     lane.add(job);
     lanes.scheduleIfReady(lane);
     if (prerequisite != null) {
-      job.suspended = true;
-      Handover.thenAccept(
+      job.awaitsPrerequisite = true;
+      LoopFutures.thenAccept(
           prerequisite,
           context.environment.loop(),
           _ -> {
-            job.suspended = false;
+            job.awaitsPrerequisite = false;
             lane.current().requeueDeferred();
             lanes.scheduleIfReady(lane.current());
           });
@@ -112,12 +112,12 @@ public final class LaneScheduler {
   }
 
   /** Returns the memory budget for the read sets of all batches. */
-  public ReadMemory memory() {
-    return context.memory;
+  public ReadSetMemory readSetMemory() {
+    return context.readSetMemory;
   }
 
   /** Returns whether no job is in a lane or holds memory. */
   public boolean isIdle() {
-    return lanes.isEmpty() && context.memory.isUnused();
+    return lanes.isEmpty() && context.readSetMemory.isUnused();
   }
 }

@@ -70,10 +70,10 @@ final class Lanes {
    */
   private Lane newLane(Job job) {
     Lane lane = new Lane();
-    if (job.mayWrite() && context.speculation.hasConflicts()) {
+    if (job.mayWrite() && context.speculativeReads.hasConflicts()) {
       long now = context.nanoTime();
       for (ByteString key : job.keys) {
-        Long conflictNanos = context.speculation.lastConflict(key, now);
+        Long conflictNanos = context.speculativeReads.lastConflict(key, now);
         if (conflictNanos != null) {
           lane.recordConflict(conflictNanos);
         }

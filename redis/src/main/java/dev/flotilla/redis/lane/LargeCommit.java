@@ -10,7 +10,7 @@ import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.slot.Slots;
@@ -59,13 +59,13 @@ final class LargeCommit {
     this.context = run.workspace.context;
     this.attempt = attempt;
     this.run = run;
-    Map<BatchKey, ByteString> eventsByKey = run.notes();
+    Map<BatchKey, ByteString> eventsByKey = run.encodedKeyEvents();
     for (BatchKey key : run.workspace.reads.keys()) {
       if (key.version != null) {
         add(key, key.version, eventsByKey.get(key));
       }
     }
-    run.messages().forEach(this::addMessages);
+    run.pubSubWrites().forEach(this::addMessages);
   }
 
   private void add(BatchKey key, BatchKey.Version version, @Nullable ByteString encodedEvents) {
@@ -83,7 +83,9 @@ final class LargeCommit {
         new LargeAttempt.Write(
             key.name,
             CommandOperation.of(op).bytes(op) + rewrittenBytes,
-            () -> run.withExemptionFlags(CommitPlan.operationWithoutEdits(key, encodedEvents))));
+            () ->
+                run.withDiskAndQuotaExemptions(
+                    CommitPlan.operationWithoutEdits(key, encodedEvents))));
     if (op.hasPut() && version.edits() != null) {
       Command template = template(key);
       version
@@ -102,7 +104,7 @@ final class LargeCommit {
    */
   private Command template(BatchKey key) {
     Put whole = CommitPlan.operationWithoutEdits(key, null).getPut();
-    return run.withExemptionFlags(
+    return run.withDiskAndQuotaExemptions(
         Command.newBuilder()
             .setPut(
                 Put.newBuilder()
@@ -121,12 +123,12 @@ final class LargeCommit {
     ByteString name = put.getPut().getKey();
     boolean isInCommit = Slots.of(name) == Slots.of(MessageLog.HEAD);
     if (isInCommit) {
-      messages.add(run.withExemptionFlags(put));
+      messages.add(run.withDiskAndQuotaExemptions(put));
     } else {
       written.add(run.workspace.reads.key(name));
       writes.add(
           new LargeAttempt.Write(
-              name, CommandOperation.PUT.bytes(put), () -> run.withExemptionFlags(put)));
+              name, CommandOperation.PUT.bytes(put), () -> run.withDiskAndQuotaExemptions(put)));
     }
     if (isInCommit
         ? CommandOperation.bytesOfAll(messages) > TxnLimits.MAX_BYTES
@@ -152,7 +154,7 @@ final class LargeCommit {
   }
 
   private static long bytesOf(BatchKey key, @Nullable Item item) {
-    return item == null ? 0 : KeyBytes.of(key.name, item.type().stored(), item.value());
+    return item == null ? 0 : KeyBytes.of(key.name, item.type().storedType(), item.value());
   }
 
   /**
@@ -171,7 +173,7 @@ final class LargeCommit {
     return reader
         .lock(written.stream())
         .thenCompose(_ -> attempt.stage(pages))
-        .thenCompose(_ -> Handover.repeat(context.environment.loop(), this::copyNext))
+        .thenCompose(_ -> LoopFutures.repeat(context.environment.loop(), this::copyNext))
         .thenCompose(_ -> attempt.prepare(writes))
         .thenCompose(_ -> attempt.commit(messages));
   }
@@ -201,7 +203,7 @@ final class LargeCommit {
           }
           return attempt.stage(kept).thenApply(_ -> !stored.isEmpty() && next[0] != 0);
         };
-    return Handover.repeat(
+    return LoopFutures.repeat(
             context.environment.loop(), () -> attempt.scanPages(source, next[0]).thenCompose(stage))
         .thenApply(_ -> true);
   }
@@ -209,7 +211,7 @@ final class LargeCommit {
   /** Updates the caches and wakes blocked commands after the commit. */
   void onCommitted() {
     for (BatchKey key : written) {
-      context.speculation.forget(key.name);
+      context.speculativeReads.forget(key.name);
       context.notifyKeyWritten(key);
     }
     run.onSuccess();

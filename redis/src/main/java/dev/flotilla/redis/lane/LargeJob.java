@@ -12,7 +12,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.slot.Slots;
 import java.util.LinkedHashMap;
@@ -77,14 +77,14 @@ final class LargeJob {
     this.job = batch.jobs().getFirst();
     this.startMillis = context.wallMillis();
     this.startNanos = context.nanoTime();
-    job.tier = ExecutionTier.LENGTHY;
+    job.tier = ExecutionTier.LONG_WORKER;
     // Storing a script would keep the shared list of scripts locked for all clients.
     job.skipsScriptStorage |= job.runsScript;
   }
 
   /** Runs the job, and returns a future that completes when the job has its result. */
   CompletableFuture<?> run() {
-    return Handover.repeat(context.environment.loop(), () -> new JobAttempt().start());
+    return LoopFutures.repeat(context.environment.loop(), () -> new JobAttempt().start());
   }
 
   private long ageNanos() {
@@ -109,7 +109,7 @@ final class LargeJob {
     Map<ByteString, QuotaState> before = fullQuotas;
     fullQuotas = new LinkedHashMap<>(before);
     context
-        .largeJobs
+        .largeJobOptions
         .remainingQuota()
         .get()
         .forEach((prefix, remainingBytes) -> {
@@ -127,7 +127,7 @@ final class LargeJob {
         new LargeAttempt(
             context.router,
             context.environment,
-            context.largeJobs.stepRecords(),
+            context.largeJobOptions.recordsPerLogEntry(),
             Slots.of(publishes || job.keys.isEmpty() ? MessageLog.HEAD : job.keys.getFirst()),
             startMillis,
             (FIRST_LEASE_MILLIS << aborts)
@@ -153,7 +153,7 @@ final class LargeJob {
     private CompletableFuture<?> execute(LockingReader reader) {
       return attempt
           .begin()
-          .thenCompose(_ -> Handover.repeat(context.environment.loop(), () -> round(reader)))
+          .thenCompose(_ -> LoopFutures.repeat(context.environment.loop(), () -> round(reader)))
           .thenCompose(_ -> commit(reader));
     }
 
@@ -180,8 +180,8 @@ final class LargeJob {
                 new BatchWorkspace(context, reader, job, waitsForPages, waitsForKeys);
             LaneRun run = new LaneRun(workspace, List.of(job), QuotaChecker.of(fullQuotas));
             try {
-              return Handover.toLoop(
-                      Handover.run(
+              return LoopFutures.toLoop(
+                      LoopFutures.run(
                           () -> compute(reader, run), context.environment.workers().longTasks()),
                       context.environment.loop())
                   .thenApply(_ -> commit == null);
@@ -209,8 +209,8 @@ final class LargeJob {
       if (!run.workspace.isDiscarded()) {
         LargeCommit writes = new LargeCommit(attempt, run);
         commit = markOverfilledQuotas(writes) ? null : writes;
-      } else if (reader.heapBytes() > job.maxLargeBytes) {
-        throw LargeJobMemory.limitExceeded(job.maxLargeBytes);
+      } else if (reader.heapBytes() > job.largeJobMemoryLimit) {
+        throw LargeJobMemory.limitExceeded(job.largeJobMemoryLimit);
       }
     }
 
@@ -231,7 +231,8 @@ final class LargeJob {
 
     private boolean end(@Nullable Throwable failure) {
       context.events.largeTransactionEnded(
-          failure == null && job.result.exceeded == null, context.nanoTime() - attemptStartNanos);
+          failure == null && job.result.exceededLimit == null,
+          context.nanoTime() - attemptStartNanos);
       if (failure == null) {
         Objects.requireNonNull(commit).onCommitted();
       } else if (attempt.mayHaveCommitted()) {

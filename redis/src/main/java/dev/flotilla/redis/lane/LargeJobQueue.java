@@ -2,7 +2,7 @@ package dev.flotilla.redis.lane;
 
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
@@ -56,7 +56,8 @@ final class LargeJobQueue {
     isActive = !queue.isEmpty();
     long idleNanos = context.nanoTime() - idleSinceNanos;
     for (QueuedJob next : queue) {
-      next.job.maxLargeBytes = context.largeMemory.availableToJob(next.job.source.largeInputBytes);
+      next.job.largeJobMemoryLimit =
+          context.largeJobBudget.availableToJob(next.job.source.largeInputBytes);
       if (hasAllMemory(next.job)
           || (next.needsAllMemory
               ? context.nanoTime() - next.sinceNanos >= MAX_WAIT_NANOS
@@ -72,22 +73,22 @@ final class LargeJobQueue {
   }
 
   private boolean hasAllMemory(Job job) {
-    return job.maxLargeBytes == context.largeJobs.memoryBytes();
+    return job.largeJobMemoryLimit == context.largeJobOptions.memoryBytes();
   }
 
   private void run(QueuedJob next) {
     LaneBatch batch = next.batch;
-    context.largeMemory.setJobRunning(true);
+    context.largeJobBudget.setJobRunning(true);
     CompletableFuture<?> done =
         batch.dropCancelled() ? CompletableFuture.allOf() : new LargeJob(context, batch).run();
-    var _ = Handover.toLoop(done, context.environment.loop()).whenComplete((_, _) -> end(next));
+    var _ = LoopFutures.toLoop(done, context.environment.loop()).whenComplete((_, _) -> end(next));
   }
 
   private void end(QueuedJob finished) {
-    context.largeMemory.setJobRunning(false);
+    context.largeJobBudget.setJobRunning(false);
     // The pause lets the connection account for the reply before the next job takes its memory.
     context.schedule(POLL_NANOS, () -> runNext(context.nanoTime()));
-    LimitExceeded exceeded = finished.job.result.exceeded;
+    LimitExceeded exceeded = finished.job.result.exceededLimit;
     if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && !hasAllMemory(finished.job)) {
       finished.job.setReply(
           EngineErrors.tryAgain("other connections hold the memory for large commands"),

@@ -163,7 +163,7 @@ final class ListedKeys implements DatabaseKeys {
     JobLimits limits = view().limits();
     if (limits.isLarge()) {
       // Checks that the reply fits into the job's remaining memory.
-      limits.requireWritable(REPLY_OVERHEAD_BYTES * stored.size());
+      limits.checkWriteSize(REPLY_OVERHEAD_BYTES * stored.size());
     }
     List<BatchKey> written = writtenKeysIn(listed);
     if (!written.isEmpty()) {

@@ -8,7 +8,7 @@ import dev.flotilla.redis.large.AttemptFailure;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.large.LargeJobMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.List;
@@ -30,7 +30,7 @@ final class LockingReader {
   private static final int KEY_OVERHEAD_BYTES = 420;
 
   /** The additional overhead per key if keyspace notifications or client tracking are enabled. */
-  private static final int TRACED_KEY_OVERHEAD_BYTES = 256;
+  private static final int NOTIFICATION_KEY_OVERHEAD_BYTES = 256;
 
   private static final int MAX_REQUEST_KEYS = 3_000;
   private static final int MAX_REQUEST_PAGES = 1_024;
@@ -55,11 +55,11 @@ final class LockingReader {
     this.attempt = attempt;
     this.reads = new ReadSet(context.pageCache);
     this.argumentBytes = job.heapBytes();
-    boolean isTraced = context.notifications.wantsNotes() || job.source.tracksKeys;
-    this.maxBytes = job.maxLargeBytes;
-    this.keyBytes = KEY_OVERHEAD_BYTES + (isTraced ? TRACED_KEY_OVERHEAD_BYTES : 0);
-    if (argumentBytes + (long) keyBytes * job.keys.size() > job.maxLargeBytes) {
-      throw LargeJobMemory.limitExceeded(job.maxLargeBytes);
+    boolean reportsChanges = context.notifications.wantsKeyspaceEvents() || job.source.tracksKeys;
+    this.maxBytes = job.largeJobMemoryLimit;
+    this.keyBytes = KEY_OVERHEAD_BYTES + (reportsChanges ? NOTIFICATION_KEY_OVERHEAD_BYTES : 0);
+    if (argumentBytes + (long) keyBytes * job.keys.size() > job.largeJobMemoryLimit) {
+      throw LargeJobMemory.limitExceeded(job.largeJobMemoryLimit);
     }
     reads.dropUnwantedValues();
     reads.requestDeclaredKeys(job);
@@ -83,7 +83,7 @@ final class LockingReader {
   CompletableFuture<?> read() {
     return lock(reads.pendingKeys().stream()
             .filter(key -> RedisKeys.ALL_DATABASES.contains(key.name)))
-        .thenCompose(_ -> Handover.repeat(context.environment.loop(), this::readNext));
+        .thenCompose(_ -> LoopFutures.repeat(context.environment.loop(), this::readNext));
   }
 
   private CompletableFuture<Boolean> readNext() {
@@ -105,7 +105,7 @@ final class LockingReader {
     if (query == null) {
       return CompletableFuture.completedFuture(false);
     }
-    return Handover.toLoop(
+    return LoopFutures.toLoop(
             context.listing.list(query, bytes -> heapBytes() + bytes <= maxBytes),
             context.environment.loop())
         .thenApply(result -> {

@@ -233,26 +233,28 @@ final class ReadSet {
    * anyway, only the records cached by this balancer's own commits are used, because such a commit
    * may still hold the key's lock.
    */
-  boolean speculate(SpeculativeReads speculation, long nowNanos) {
+  boolean speculate(SpeculativeReads speculativeReads, long nowNanos) {
     int before = pendingKeys.size();
     List<@Nullable CachedRecord> records = new ArrayList<>(before);
     for (BatchKey key : pendingKeys) {
       records.add(
-          key.isRead() || !needsOnlyRecord(key) ? null : speculation.lookup(key.name, nowNanos));
+          key.isRead() || !needsOnlyRecord(key)
+              ? null
+              : speculativeReads.lookup(key.name, nowNanos));
     }
     boolean hasAll = !records.contains(null);
     for (int i = 0; i < before; i++) {
       BatchKey key = pendingKeys.get(i);
       CachedRecord record = records.get(i);
-      if (record != null && (hasAll || speculation.isFromOwnCommit(key.name))) {
+      if (record != null && (hasAll || speculativeReads.isFromOwnCommit(key.name))) {
         if (!speculative) {
           speculative = true;
-          estimatedMillis = speculation.estimateClockMillis(key.name);
+          estimatedMillis = speculativeReads.estimateClockMillis(key.name);
           requests++;
         }
         key.speculative = true;
         if (FieldExpiry.of(record.type(), record.value()) != null) {
-          key.estimatedMillis = speculation.estimateClockMillis(key.name);
+          key.estimatedMillis = speculativeReads.estimateClockMillis(key.name);
         }
         loadFromCache(key, record);
       }

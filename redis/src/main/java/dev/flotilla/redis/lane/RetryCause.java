@@ -13,7 +13,7 @@ enum RetryCause {
   /** An older batch has reserved a key, which keeps younger batches from writing it. */
   RESERVED(8, LatencyPhase.LOCK),
   /** Another batch is about to commit a write to one of the keys. */
-  WRITER_AHEAD(1, LatencyPhase.LOCK),
+  PENDING_WRITER(1, LatencyPhase.LOCK),
   /** A transaction holds a key's lock. */
   LOCKED(100, LatencyPhase.LOCK),
   /** The balancer or a node has no capacity. */

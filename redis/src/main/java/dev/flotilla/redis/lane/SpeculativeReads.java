@@ -72,7 +72,7 @@ final class SpeculativeReads {
    */
   void remember(BatchKey key, long changeRevision) {
     Item item = key.current();
-    if (item != null && item.type().stored() == ValueType.UNRECOGNIZED) {
+    if (item != null && item.type().storedType() == ValueType.UNRECOGNIZED) {
       forget(key.name);
       return;
     }
@@ -84,7 +84,7 @@ final class SpeculativeReads {
         item == null
             ? CachedRecord.ABSENT
             : new CachedRecord(
-                item.type().stored(),
+                item.type().storedType(),
                 fields == null ? item.value() : fields.replaceIn(item.value()),
                 0,
                 changeRevision,

@@ -167,7 +167,16 @@ final class WriteBuffer {
 
   /** Sets or deletes the key, and drops its parts. */
   void replace(BatchKey key, @Nullable Item item, long ttlMillis) {
-    set(key, new BatchKey.Version(item, ttlMillis, true, true, null, null, job));
+    set(
+        key,
+        new BatchKey.Version(
+            item,
+            ttlMillis,
+            /* valueChanged= */ true,
+            /* partsDropped= */ true,
+            /* edits= */ null,
+            /* copyOf= */ null,
+            job));
   }
 
   /**
@@ -177,7 +186,16 @@ final class WriteBuffer {
   void copy(BatchKey source, BatchKey target, Item item) {
     Map<Long, BatchKey.Edit> edits = source.version == null ? null : source.version.edits();
     edits = edits == null ? null : new LinkedHashMap<>(edits);
-    set(target, new BatchKey.Version(item, 0, true, true, edits, source.partsOwner(), job));
+    set(
+        target,
+        new BatchKey.Version(
+            item,
+            /* ttlMillis= */ 0,
+            /* valueChanged= */ true,
+            /* partsDropped= */ true,
+            edits,
+            source.partsOwner(),
+            job));
     grow(edits == null ? 0 : edits.size() * LARGE_EDIT_OVERHEAD_BYTES);
   }
 

@@ -410,11 +410,11 @@ public final class LargeAttempt {
     return step.send()
         .whenComplete((_, failure) -> {
           hasCommitted = failure == null;
-          boolean isFenced =
+          boolean canNeverCommit =
               failure != null
                   && failure.getCause() instanceof AttemptFailure cause
                   && cause.kind() == AttemptFailure.Kind.ABORTED;
-          mayHaveCommitted = hasCommitted || (step.inDoubt && !isFenced);
+          mayHaveCommitted = hasCommitted || (step.inDoubt && !canNeverCommit);
         });
   }
 

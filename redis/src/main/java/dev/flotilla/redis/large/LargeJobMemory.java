@@ -50,7 +50,7 @@ public final class LargeJobMemory implements JobLimits {
   }
 
   public void check() {
-    requireWritable(0);
+    checkWriteSize(0);
   }
 
   /** Releases the memory that was counted for the command that has just finished. */
@@ -72,7 +72,7 @@ public final class LargeJobMemory implements JobLimits {
   }
 
   @Override
-  public void requireElements(long elements, long bytes) {
+  public void checkElementLimits(long elements, long bytes) {
     elementBytes =
         Math.max(elementBytes, Math.min(elements, maxBytes) * ELEMENT_OVERHEAD_BYTES + bytes);
     check();
@@ -80,7 +80,7 @@ public final class LargeJobMemory implements JobLimits {
 
   /** Throws unless the given number of additional bytes fits into the budget. */
   @Override
-  public void requireWritable(long bytes) {
+  public void checkWriteSize(long bytes) {
     if (bytes > freeBytes()) {
       throw limitExceeded(maxBytes);
     }
@@ -90,7 +90,7 @@ public final class LargeJobMemory implements JobLimits {
    * Accounts for the B+tree pages that the running command copies. A negative size releases them.
    */
   @Override
-  public void requirePages(long moreBytes) {
+  public void chargePageMemory(long moreBytes) {
     pageBytes = Math.max(0, pageBytes + moreBytes);
     check();
   }

@@ -13,7 +13,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -126,11 +126,11 @@ abstract class StepDelivery<T> {
     StepRequest step = step(items, slotOf(items.getFirst()));
     // Only a command is replicated and applied by the followers; a query is not.
     boolean isHeavy =
-        step.command()
+        step.isWrite()
             && (items.size() >= TxnLimits.HEAVY_STEP_RECORDS
                 || step.bytes() > TxnLimits.LARGE_STEP_BYTES / 4);
     long sentNanos = environment.nanoTime();
-    Handover.thenAccept(
+    LoopFutures.thenAccept(
         router.executeStep(step, ClusterTimeouts.callOptions(router)),
         environment.loop(),
         answer -> {
@@ -150,7 +150,7 @@ abstract class StepDelivery<T> {
    * would fall behind, and delay the groups that their nodes lead.
    */
   private long pauseAfter(long stepNanos) {
-    return Math.clamp(stepNanos / 2 - router.distanceNanos(), 0, MAX_PAUSE_NANOS);
+    return Math.clamp(stepNanos / 2 - router.wanRttNanos(), 0, MAX_PAUSE_NANOS);
   }
 
   private void onResponse(List<T> queue, int from, List<T> items, GroupAnswer answer) {

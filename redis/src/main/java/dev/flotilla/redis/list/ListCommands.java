@@ -4,8 +4,8 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
+import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
@@ -88,7 +88,7 @@ public final class ListCommands {
             "Replaces the element at a position.",
             ListCommands::lset,
             WRITE,
-            alwaysNotifies(KeyEvent.LSET),
+            notifiesEvenIfUnchanged(KeyEvent.LSET),
             DENYOOM)
         .add(
             "LRANGE key start stop",
@@ -104,7 +104,7 @@ public final class ListCommands {
             "Keeps only the elements between two positions.",
             ListCommands::ltrim,
             WRITE,
-            alwaysNotifies(KeyEvent.LTRIM));
+            notifiesEvenIfUnchanged(KeyEvent.LTRIM));
     ListSearches.register(table);
     ListPops.register(table);
   }

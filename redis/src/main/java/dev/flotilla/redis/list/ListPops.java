@@ -8,7 +8,7 @@ import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
-import static dev.flotilla.redis.command.KeyPositions.counted;
+import static dev.flotilla.redis.command.KeyPositions.numkeys;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -80,14 +80,14 @@ final class ListPops {
         .add(
             "LMPOP numkeys key [key ...] (LEFT | RIGHT) [COUNT count]",
             -4,
-            counted(1),
+            numkeys(1),
             "Pops elements from the first non-empty list.",
             ListPops::lmpop,
             WRITE)
         .add(
             "BLMPOP timeout numkeys key [key ...] (LEFT | RIGHT) [COUNT count]",
             -5,
-            counted(2),
+            numkeys(2),
             "Blocks until a list is non-empty, and pops elements from it.",
             ListPops::blmpop,
             WRITE,

@@ -84,7 +84,7 @@ final class ListSearches {
     List<Long> found =
         new Search(context.limits(), arguments.get(3), 0, maxMatches).run(list, ALL, count < 0);
     // If a B+tree page of the list is not loaded yet, the command will be rerun.
-    if (!list.incomplete()) {
+    if (!list.hasMissingPages()) {
       removeAll(list, count < 0 ? found : found.reversed());
       list.save();
     }
@@ -166,7 +166,7 @@ final class ListSearches {
     private boolean onMatch(long index) {
       if (toSkip-- <= 0) {
         found.add(index);
-        limits.requireElements(found.size(), 0);
+        limits.checkElementLimits(found.size(), 0);
       }
       return found.size() < maxMatches;
     }

@@ -18,7 +18,7 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
@@ -220,7 +220,7 @@ public final class DatabaseListing {
    */
   private <T> void then(CompletableFuture<T> step, CompletableFuture<?> overall, Consumer<T> next) {
     var unused =
-        Handover.toLoop(step, loop)
+        LoopFutures.toLoop(step, loop)
             .thenAccept(next)
             .exceptionally(unexpected -> {
               overall.completeExceptionally(unexpected);
@@ -228,7 +228,7 @@ public final class DatabaseListing {
             });
   }
 
-  private CallOptions options(LockWait retryPolicy) {
+  private CallOptions options(LockWaitPolicy retryPolicy) {
     return new CallOptions(ClusterTimeouts.timeoutNanos(router), null, retryPolicy);
   }
 
@@ -240,7 +240,7 @@ public final class DatabaseListing {
     /** A literal substring of every match, by which the groups may filter their keys. */
     final ByteString infix;
 
-    final LockWait retryPolicy = new LockWait(environment.ticker());
+    final LockWaitPolicy retryPolicy = new LockWaitPolicy(environment.ticker());
     final long startNanos = environment.ticker().nanoTime();
     final Result result;
     final CompletableFuture<Result> done = new CompletableFuture<>();
@@ -388,7 +388,7 @@ public final class DatabaseListing {
 
   private final class Flush {
     final Iterator<KeyInterval> ranges;
-    final LockWait retryPolicy = new LockWait(environment.ticker());
+    final LockWaitPolicy retryPolicy = new LockWaitPolicy(environment.ticker());
     final CompletableFuture<Reply> done = new CompletableFuture<>();
 
     Flush(Iterator<KeyInterval> ranges) {
@@ -404,7 +404,7 @@ public final class DatabaseListing {
         return;
       }
       if (progress.remaining() != null) {
-        then(deletes.next(progress, options(retryPolicy)), done, this::continueAfter);
+        then(deletes.stepAndPrefetch(progress, options(retryPolicy)), done, this::continueAfter);
       } else if (ranges.hasNext()) {
         continueAfter(new RangeDelete.Progress(progress.deleted(), ranges.next()));
       } else {

@@ -63,7 +63,7 @@ public final class KeyspaceStatistics {
       }
       refreshing = done;
     }
-    long waitNanos = MAX_WAIT_NANOS + 2 * router.distanceNanos();
+    long waitNanos = MAX_WAIT_NANOS + 2 * router.wanRttNanos();
     RouterEnvironment.Cancellable timeout =
         environment.timer().after(waitNanos, () -> done.complete(null));
     var _ =

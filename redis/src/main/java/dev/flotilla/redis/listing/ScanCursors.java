@@ -34,7 +34,7 @@ final class ScanCursors {
    */
   private static final int CURSOR_BITS = 53;
 
-  private static final int POSITION_BITS = 33;
+  private static final int RANDOM_BITS = 33;
   private static final Duration LIFETIME = Duration.ofHours(1);
 
   private final KvService router;
@@ -57,8 +57,8 @@ final class ScanCursors {
   CompletableFuture<Long> store(String user, long previous, ByteString nextKey) {
     RandomGenerator random = environment.random();
     long scanId =
-        previous == 0 ? random.nextLong(1L << (CURSOR_BITS - POSITION_BITS)) : scanIdOf(previous);
-    long number = scanId << POSITION_BITS | random.nextLong(1, 1L << POSITION_BITS);
+        previous == 0 ? random.nextLong(1L << (CURSOR_BITS - RANDOM_BITS)) : scanIdOf(previous);
+    long number = scanId << RANDOM_BITS | random.nextLong(1, 1L << RANDOM_BITS);
     Put.Builder put =
         Put.newBuilder()
             .setKey(storageKey(number))
@@ -80,17 +80,17 @@ final class ScanCursors {
    * to resume at.
    */
   CompletableFuture<KvAnswer> find(String user, long number) {
-    ByteString localPosition = findLocalPosition(user, number);
+    ByteString localResumeKey = findLocalResumeKey(user, number);
     // A cursor whose write failed exists only in memory, so its group, term, revision and times are
     // 0.
-    if (localPosition != null) {
+    if (localResumeKey != null) {
       return CompletableFuture.completedFuture(
-          new KvAnswer.Found(0, 0, 0, localPosition, localPosition.size(), 0, 0));
+          new KvAnswer.Found(0, 0, 0, localResumeKey, localResumeKey.size(), 0, 0));
     }
     return router.execute(
         KvRequest.Read.ofValue(
             storageKey(number).toByteArray(),
-            KvRequest.INLINE_BYTES,
+            KvRequest.SMALL_RESPONSE_BYTES,
             KvRequest.Consistency.LINEARIZABLE),
         ClusterTimeouts.callOptions(router));
   }
@@ -104,19 +104,19 @@ final class ScanCursors {
   }
 
   private synchronized @Nullable Cursor add(
-      String user, long number, @Nullable ByteString localPosition) {
+      String user, long number, @Nullable ByteString localResumeKey) {
     UserCursors cursors = users.computeIfAbsent(user, _ -> new UserCursors());
     users.putLast(user, cursors);
-    Cursor evicted = cursors.add(new Cursor(number, scanIdOf(number), nanoTime()), localPosition);
+    Cursor evicted = cursors.add(new Cursor(number, scanIdOf(number), nanoTime()), localResumeKey);
     while (users.size() > 1 && hasExpired(users.sequencedValues().getFirst().lastIssuedNanos())) {
       users.pollFirstEntry();
     }
     return evicted;
   }
 
-  private synchronized @Nullable ByteString findLocalPosition(String user, long number) {
+  private synchronized @Nullable ByteString findLocalResumeKey(String user, long number) {
     UserCursors cursors = users.get(user);
-    return cursors == null ? null : cursors.localPosition(number);
+    return cursors == null ? null : cursors.localResumeKey(number);
   }
 
   private CompletableFuture<KvAnswer> write(Command.Builder command) {
@@ -132,7 +132,7 @@ final class ScanCursors {
   }
 
   private static long scanIdOf(long number) {
-    return number >>> POSITION_BITS;
+    return number >>> RANDOM_BITS;
   }
 
   private static ByteString storageKey(long number) {

@@ -40,22 +40,22 @@ final class UserCursors {
    * The resume keys of the cursors that could not be stored in the cluster, for example because a
    * disk is full.
    */
-  private final Map<Long, ByteString> localPositions = new HashMap<>();
+  private final Map<Long, ByteString> localResumeKeys = new HashMap<>();
 
   private long lastIssuedNanos;
 
   /**
    * Adds a cursor, which supersedes the previous cursor of its scan.
    *
-   * @param position the key to resume at, or null if the cluster stores it
+   * @param resumeKey the key to resume at, or null if the cluster stores it
    * @return the cursor that was evicted to stay within the limit, or null
    */
-  @Nullable Cursor add(Cursor cursor, @Nullable ByteString position) {
+  @Nullable Cursor add(Cursor cursor, @Nullable ByteString resumeKey) {
     lastIssuedNanos = cursor.issuedNanos;
     supersede(cursor.scanId);
     latest.put(cursor.scanId, cursor);
-    if (position != null) {
-      localPositions.put(cursor.number, position);
+    if (resumeKey != null) {
+      localResumeKeys.put(cursor.number, resumeKey);
     }
     if (latest.size() + superseded.size() <= MAX_CURSORS) {
       return null;
@@ -64,7 +64,7 @@ final class UserCursors {
         superseded.size() > MIN_SUPERSEDED
             ? superseded.removeFirst()
             : Objects.requireNonNull(latest.pollFirstEntry()).getValue();
-    localPositions.remove(oldest.number);
+    localResumeKeys.remove(oldest.number);
     return oldest;
   }
 
@@ -76,8 +76,8 @@ final class UserCursors {
     }
   }
 
-  @Nullable ByteString localPosition(long number) {
-    return localPositions.get(number);
+  @Nullable ByteString localResumeKey(long number) {
+    return localResumeKeys.get(number);
   }
 
   /** Returns the time at which the last cursor was issued. */

@@ -73,7 +73,7 @@ final class ContextHost implements ScriptHost {
   }
 
   @Override
-  public long seed() {
+  public long randomSeed() {
     return context.random().nextLong();
   }
 
@@ -87,12 +87,12 @@ final class ContextHost implements ScriptHost {
 
   /** Returns whether the script runs on a thread that is reserved for short work. */
   @Override
-  public boolean mustBeBrief() {
-    return context.mustBeBrief();
+  public boolean isOnShortTaskThread() {
+    return context.isOnShortTaskThread();
   }
 
   @Override
-  public RedisRelease release() {
-    return context.release();
+  public RedisRelease redisRelease() {
+    return context.redisRelease();
   }
 }

@@ -54,11 +54,11 @@ final class FunctionCatalog {
     static Entry decode(ByteString value) {
       String[] tokens = ScriptText.of(value).split(" ", 5);
       if (tokens.length < 4) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
       List<String> flags = tokens[3].isEmpty() ? List.of() : List.of(tokens[3].split(",", -1));
       if (!FunctionRegistry.FLAGS.containsAll(flags)) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
       return new Entry(
           tokens[0],
@@ -76,7 +76,7 @@ final class FunctionCatalog {
   }
 
   static FunctionCatalog open(CommandContext context) {
-    return open(context.internal(), RedisKeys.FUNCTIONS);
+    return open(context.internalKeys(), RedisKeys.FUNCTIONS);
   }
 
   static FunctionCatalog open(KeyView view, ByteString key) {
@@ -113,14 +113,14 @@ final class FunctionCatalog {
       } else if (name.startsWith(FUNCTION_PREFIX)) {
         functions.add(Entry.decode(field.value()));
       } else {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
     }
     functions.sort(Comparator.comparing(function -> function.declaration.name()));
     for (Entry function : functions) {
       Library library = libraries.get(function.library);
       if (library == null) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
       library.functions.add(function.declaration);
     }
@@ -174,7 +174,7 @@ final class FunctionCatalog {
    * once the page is loaded.
    */
   private void requireLoaded() {
-    if (hash.incomplete()) {
+    if (hash.hasMissingPages()) {
       throw NotReadYet.INSTANCE;
     }
   }

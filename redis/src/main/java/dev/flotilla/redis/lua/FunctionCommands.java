@@ -43,7 +43,7 @@ public final class FunctionCommands {
   /**
    * Requires the feature level (the cluster-wide format version) at which libraries can be stored.
    */
-  private static final CommandTrait STORES_LIBRARIES = new CommandTrait.Level(Levels.V0_5);
+  private static final CommandTrait STORES_LIBRARIES = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   private enum RestorePolicy {
     APPEND,
@@ -63,7 +63,7 @@ public final class FunctionCommands {
         .add(
             "FCALL function" + ScriptCommands.KEYS_AND_ARGS,
             -3,
-            KeyPositions.counted(2),
+            KeyPositions.numkeys(2),
             "Runs a function atomically.",
             (context, arguments) -> functions.call(context, arguments, false),
             NOSCRIPT,
@@ -74,7 +74,7 @@ public final class FunctionCommands {
         .add(
             "FCALL_RO function" + ScriptCommands.KEYS_AND_ARGS,
             -3,
-            KeyPositions.counted(2),
+            KeyPositions.numkeys(2),
             "Runs a function that has the flag `no-writes`.",
             (context, arguments) -> functions.call(context, arguments, true),
             READONLY,
@@ -195,7 +195,8 @@ public final class FunctionCommands {
     if (!replaces && catalog.source(source.name()) != null) {
       throw alreadyExistsError("'" + source.name() + "'");
     }
-    libraries.store(catalog, List.of(source), context.mustBeBrief(), context.release());
+    libraries.store(
+        catalog, List.of(source), context.isOnShortTaskThread(), context.redisRelease());
     return Reply.bulk(source.name());
   }
 
@@ -205,7 +206,8 @@ public final class FunctionCommands {
 
   private static Reply dump(CommandContext context) {
     context.requireInternalRead(RedisKeys.FUNCTIONS);
-    List<ByteString> sources = FunctionLibraries.sources(context.internal(), RedisKeys.FUNCTIONS);
+    List<ByteString> sources =
+        FunctionLibraries.sources(context.internalKeys(), RedisKeys.FUNCTIONS);
     return Reply.bulk(
         RdbPayload.write(
             out -> sources.forEach(source -> out.u8(RdbPayload.OPCODE_FUNCTION2).string(source))));
@@ -227,8 +229,8 @@ public final class FunctionCommands {
     context.requireInternalWrite(RedisKeys.FUNCTIONS);
     Collection<LibrarySource> sources = parseDump(arguments.get(2));
     if (policy == RestorePolicy.FLUSH) {
-      context.requireMassDeletion("function|restore");
-      context.internal().delete(RedisKeys.FUNCTIONS);
+      context.checkMassDeletionAllowed("function|restore");
+      context.internalKeys().delete(RedisKeys.FUNCTIONS);
     }
     FunctionCatalog catalog = FunctionCatalog.open(context);
     for (LibrarySource source : sources) {
@@ -236,7 +238,7 @@ public final class FunctionCommands {
         throw alreadyExistsError(source.name());
       }
     }
-    libraries.store(catalog, sources, context.mustBeBrief(), context.release());
+    libraries.store(catalog, sources, context.isOnShortTaskThread(), context.redisRelease());
     if (policy == RestorePolicy.FLUSH) {
       context.auditMassDeletion("FUNCTION RESTORE with FLUSH");
     }
@@ -290,8 +292,8 @@ public final class FunctionCommands {
       throw new CommandError("ERR FUNCTION FLUSH only supports SYNC|ASYNC option");
     }
     context.requireInternalWrite(RedisKeys.FUNCTIONS);
-    context.requireMassDeletion("function|flush");
-    context.internal().delete(RedisKeys.FUNCTIONS);
+    context.checkMassDeletionAllowed("function|flush");
+    context.internalKeys().delete(RedisKeys.FUNCTIONS);
     context.auditMassDeletion("FUNCTION FLUSH");
     return Reply.OK;
   }

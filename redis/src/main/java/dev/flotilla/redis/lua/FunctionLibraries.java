@@ -63,13 +63,13 @@ public final class FunctionLibraries {
    * Adds libraries, replacing existing ones with the same names.
    *
    * @param sources the libraries, whose names must be distinct
-   * @param brief whether a long computation must throw {@link NeedsMoreTime}, which restarts the
-   *     command on a thread for long tasks
+   * @param isOnShortTaskThread whether a long computation must throw {@link NeedsMoreTime}, which
+   *     restarts the command on a thread for long tasks
    */
   void store(
       FunctionCatalog catalog,
       Collection<LibrarySource> sources,
-      boolean brief,
+      boolean isOnShortTaskThread,
       RedisRelease release) {
     Map<String, Library> kept = catalog.libraries();
     for (LibrarySource source : sources) {
@@ -79,13 +79,15 @@ public final class FunctionLibraries {
       }
     }
     FunctionCatalog.checkLimits(kept.size() + sources.size(), 0);
-    if (brief && sources.size() > 1) {
+    if (isOnShortTaskThread && sources.size() > 1) {
       throw NeedsMoreTime.INSTANCE;
     }
     for (LibrarySource source : sources) {
       catalog.add(
           new Library(
-              source.name(), source.text(), getOrCompile(source.text()).functions(brief, release)));
+              source.name(),
+              source.text(),
+              getOrCompile(source.text()).functions(isOnShortTaskThread, release)));
     }
     catalog.save();
   }
@@ -101,7 +103,7 @@ public final class FunctionLibraries {
     }
     ByteString source = catalog.source(function.library());
     if (source == null) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     return getOrCompile(source);
   }

@@ -43,16 +43,16 @@ record LuaLibrary(ByteString source, LuaCode code) {
   /**
    * Runs the library's top-level code, and returns the functions that it registers.
    *
-   * @param brief whether a long computation must throw {@link NeedsMoreTime}, which restarts the
-   *     command on a thread for long tasks
+   * @param isOnShortTaskThread whether a long computation must throw {@link NeedsMoreTime}, which
+   *     restarts the command on a thread for long tasks
    * @throws CommandError if the code fails or registers no function
    */
-  List<FunctionRegistry.Declaration> functions(boolean brief, RedisRelease release) {
+  List<FunctionRegistry.Declaration> functions(boolean isOnShortTaskThread, RedisRelease release) {
     List<FunctionRegistry.Declaration> functions;
     try {
-      functions = ScriptRun.declarations(code, brief, release);
+      functions = ScriptRun.declarations(code, isOnShortTaskThread, release);
     } catch (ScriptLimitException e) {
-      if (brief) {
+      if (isOnShortTaskThread) {
         throw NeedsMoreTime.INSTANCE;
       }
       throw new CommandError(

@@ -63,7 +63,7 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
       if (host.isDiscarded()) {
         throw NotReadYet.INSTANCE;
       }
-      if (host.mustBeBrief()) {
+      if (host.isOnShortTaskThread()) {
         throw NeedsMoreTime.INSTANCE;
       }
       String error =

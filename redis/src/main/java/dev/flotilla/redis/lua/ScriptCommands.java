@@ -41,7 +41,7 @@ public final class ScriptCommands {
   /** Registers the commands. Each call creates a separate cache of compiled scripts. */
   public static void register(CommandTable.Builder table) {
     ScriptCommands scripts = new ScriptCommands();
-    KeyPositions keys = KeyPositions.counted(2);
+    KeyPositions keys = KeyPositions.numkeys(2);
     table
         .group(CommandGroup.SCRIPTING)
         .add(

@@ -54,7 +54,7 @@ final class ScriptPool {
    */
   ScriptPool(CommandContext context, long retentionMillis, Function<String, ByteString> scriptKey) {
     this.context = context;
-    this.records = context.internal();
+    this.records = context.internalKeys();
     this.retentionMillis = retentionMillis;
     this.scriptKey = scriptKey;
     String hash = ScriptText.sha1(ByteString.copyFromUtf8(retentionMillis + " " + context.user()));

@@ -107,7 +107,7 @@ final class ScriptStore {
   void flush(CommandContext context) {
     distrustUntil = context.now() + FLUSH_DISTRUST_MILLIS;
     context
-        .internal()
+        .internalKeys()
         .put(GENERATION_KEY, KeyType.STRING, generationId(context.random().nextLong()), 0);
   }
 
@@ -132,7 +132,7 @@ final class ScriptStore {
   private void ensureStored(CommandContext context, ScriptCache.Entry entry, long retentionMillis) {
     ByteString generation = generation(context);
     ByteString key = key(entry.sha);
-    Item item = context.internal().get(key);
+    Item item = context.internalKeys().get(key);
     ScriptPool pool = new ScriptPool(context, retentionMillis, ScriptStore::key);
     boolean isInPool = pool.contains(entry.sha);
     long now = context.now();
@@ -151,10 +151,10 @@ final class ScriptStore {
     long remainingMillis = item == null ? 0 : item.expiresAtMillis() - now;
     if (item == null || !entry.source.equals(sourceIn(item, generation))) {
       context
-          .internal()
+          .internalKeys()
           .put(key, KeyType.STRING, generation.concat(entry.source), now + retentionMillis);
     } else if (remainingMillis < retentionMillis / 2) {
-      context.internal().expire(key, now + retentionMillis);
+      context.internalKeys().expire(key, now + retentionMillis);
     } else if (isInPool) {
       // A record with its full TTL remaining may be an uncommitted write of the same batch of
       // commands, which can still be lost.
@@ -165,7 +165,7 @@ final class ScriptStore {
     } else {
       // This no-op write makes the commit check that an eviction from another pool has not just
       // deleted the record.
-      context.internal().expire(key, item.expiresAtMillis());
+      context.internalKeys().expire(key, item.expiresAtMillis());
     }
     pool.add(entry.sha, entry.source.size());
   }
@@ -182,7 +182,7 @@ final class ScriptStore {
    */
   private static @Nullable ByteString readSource(
       CommandContext context, String sha, ByteString generation) {
-    Item item = context.internal().get(key(sha));
+    Item item = context.internalKeys().get(key(sha));
     ByteString source = item == null ? null : sourceIn(item, generation);
     return source != null && ScriptText.sha1(source).equals(sha) ? source : null;
   }
@@ -194,7 +194,7 @@ final class ScriptStore {
   }
 
   private static ByteString generation(CommandContext context) {
-    Item item = context.internal().get(GENERATION_KEY);
+    Item item = context.internalKeys().get(GENERATION_KEY);
     return item == null || item.value().size() != FIRST_GENERATION.size()
         ? FIRST_GENERATION
         : item.value();

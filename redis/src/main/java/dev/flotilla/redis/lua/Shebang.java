@@ -20,7 +20,7 @@ record Shebang(int length, boolean noWrites, boolean allowsOom) {
 
   static Shebang of(ByteString source) {
     if (!source.startsWith(START)) {
-      return new Shebang(0, false, false);
+      return new Shebang(/* length= */ 0, /* noWrites= */ false, /* allowsOom= */ false);
     }
     int length = ScriptText.of(source).indexOf('\n');
     if (length < 0) {

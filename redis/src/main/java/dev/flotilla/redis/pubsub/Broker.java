@@ -71,7 +71,7 @@ public final class Broker {
    */
   public @Nullable CompletableFuture<?> prerequisiteOf(
       CommandSpec spec, List<ByteString> arguments) {
-    return switch (spec.action()) {
+    return switch (spec.sessionHandling()) {
       case PUBLISH -> pending.pendingFor(arguments.get(1));
       case COUNT_SUBSCRIBERS -> subscriberCounter().refresh();
       default -> null;

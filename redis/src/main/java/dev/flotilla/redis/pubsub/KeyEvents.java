@@ -181,7 +181,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
   public void onInterrupted() {
     for (Subscriber subscriber : subscriptions.all(false)) {
       if (subscriber.topics().stream().anyMatch(KeyEvents::canMatch)) {
-        subscriber.disconnectForGap();
+        subscriber.disconnectForMissedMessages();
       }
     }
   }

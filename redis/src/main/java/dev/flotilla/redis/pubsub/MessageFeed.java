@@ -169,7 +169,7 @@ final class MessageFeed implements OnDemandWatch.Listener {
 
   @Override
   public void onInterrupted() {
-    subscriptions.all(isSharded).forEach(Subscriber::disconnectForGap);
+    subscriptions.all(isSharded).forEach(Subscriber::disconnectForMissedMessages);
     // The revisions read for these callers may precede the point at which the watch restarts.
     queued.addAll(active);
     active = List.of();

@@ -41,7 +41,7 @@ public final class NotificationSetting {
   /** The stored flags, or null if the setting is unset. */
   private volatile @Nullable EventFlags stored;
 
-  private volatile boolean wantsNotes;
+  private volatile boolean wantsKeyspaceEvents;
 
   /** True from the first refresh until the value is known. */
   private volatile boolean awaitingFirstRead;
@@ -68,8 +68,8 @@ public final class NotificationSetting {
    * Returns whether commits must list their keyspace events in a {@link ChangeNote} (an attachment
    * to a write that is forwarded to watches).
    */
-  public boolean wantsNotes() {
-    return wantsNotes || (awaitingFirstRead && isSupported());
+  public boolean wantsKeyspaceEvents() {
+    return wantsKeyspaceEvents || (awaitingFirstRead && isSupported());
   }
 
   /**
@@ -90,7 +90,7 @@ public final class NotificationSetting {
 
   /** Returns whether commits must also report which keys they create. */
   public boolean wantsNewKeys() {
-    return wantsNotes && flags().has(KeyEvent.NEW.flag());
+    return wantsKeyspaceEvents && flags().has(KeyEvent.NEW.flag());
   }
 
   EventFlags flags() {
@@ -169,7 +169,7 @@ public final class NotificationSetting {
   private void update(@Nullable EventFlags flags) {
     isKnown = true;
     stored = flags;
-    wantsNotes = flags().needsNotes();
+    wantsKeyspaceEvents = flags().needsNotes();
     awaitingFirstRead = false;
     changeListener.run();
   }

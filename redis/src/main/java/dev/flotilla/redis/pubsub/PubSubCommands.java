@@ -41,7 +41,7 @@ public final class PubSubCommands {
    * The feature level (the cluster-wide version that enables new formats) that sharded channels
    * require.
    */
-  private static final CommandTrait SHARDED_LEVEL = new CommandTrait.Level(Levels.V0_5);
+  private static final CommandTrait SHARDED_LEVEL = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   private PubSubCommands() {}
 
@@ -115,7 +115,8 @@ public final class PubSubCommands {
         .add(
             "SPUBLISH shardchannel message",
             3,
-            new KeyPositions.ShardedChannels(new KeyPositions.Range(1, 1, 1)),
+            new KeyPositions.ShardedChannels(
+                new KeyPositions.Range(/* first= */ 1, /* last= */ 1, /* step= */ 1)),
             "Sends a message to a sharded channel's subscribers at all balancers.",
             (context, arguments) -> publish(context, arguments, true),
             PUBSUB,
@@ -128,7 +129,8 @@ public final class PubSubCommands {
         .add(
             "SSUBSCRIBE shardchannel [shardchannel ...]",
             -2,
-            new KeyPositions.ShardedChannels(new KeyPositions.Range(1, -1, 1)),
+            new KeyPositions.ShardedChannels(
+                new KeyPositions.Range(/* first= */ 1, /* last= */ -1, /* step= */ 1)),
             "Receives the messages of sharded channels.",
             null,
             PUBSUB,
@@ -142,7 +144,8 @@ public final class PubSubCommands {
         .add(
             "SUNSUBSCRIBE [shardchannel [shardchannel ...]]",
             -1,
-            new KeyPositions.ShardedChannels(new KeyPositions.Range(1, -1, 1)),
+            new KeyPositions.ShardedChannels(
+                new KeyPositions.Range(/* first= */ 1, /* last= */ -1, /* step= */ 1)),
             "Ends subscriptions to sharded channels.",
             null,
             PUBSUB,
@@ -212,7 +215,7 @@ public final class PubSubCommands {
     if (command.has(RUNS_WHILE_SUBSCRIBED)) {
       return null;
     }
-    if (command.action() != SessionAction.PING) {
+    if (command.sessionHandling() != SessionAction.PING) {
       return Reply.error(
           "ERR Can't execute '"
               + name

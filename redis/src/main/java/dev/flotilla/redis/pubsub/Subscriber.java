@@ -155,7 +155,7 @@ public final class Subscriber {
   }
 
   private void run(CommandSpec spec, List<ByteString> command, Consumer<Reply> onReply) {
-    SessionAction action = spec.action();
+    SessionAction action = spec.sessionHandling();
     Topic.Kind topicKind = Topic.Kind.of(action);
     List<Topic> requested =
         command.stream().skip(1).map(argument -> new Topic(argument, topicKind)).toList();
@@ -325,7 +325,7 @@ public final class Subscriber {
     }
   }
 
-  void disconnectForGap() {
+  void disconnectForMissedMessages() {
     disconnect(DisconnectReason.MISSED_MESSAGES);
   }
 

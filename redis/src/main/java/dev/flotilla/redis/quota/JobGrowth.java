@@ -225,7 +225,7 @@ public final class JobGrowth {
   }
 
   private static long bytesOf(@Nullable Item item) {
-    return item == null ? 0 : KeyBytes.of(ByteString.EMPTY, item.type().stored(), item.value());
+    return item == null ? 0 : KeyBytes.of(ByteString.EMPTY, item.type().storedType(), item.value());
   }
 
   private static long lengthOf(@Nullable Item item) {

@@ -14,7 +14,7 @@ import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.dump.WholeValue;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.tree.LazyFieldExpiry;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -65,7 +65,7 @@ public final class DumpCommands {
             CommandTrait.notifies(KeyEvent.RESTORE),
             CommandFlag.DENYOOM,
             // A payload may contain consumer groups, which need this cluster-wide feature level.
-            new CommandTrait.Level(Levels.V0_5));
+            new CommandTrait.RequiredLevel(Levels.V0_5));
   }
 
   private static RdbLimits limits(CommandContext context) {
@@ -76,18 +76,18 @@ public final class DumpCommands {
     ByteString key = arguments.get(1);
     Item item = context.get(key);
     if (item != null && item.fieldExpiry() != null) {
-      LiveHashes.open(context, key); // expires the fields that are due
+      LazyFieldExpiry.openHash(context, key); // expires the fields that are due
       item = context.get(key);
     }
     if (item == null) {
       return Reply.NULL;
     }
-    context.charge(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
+    context.chargeWork(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
     WholeValue whole = WholeValue.read(context, key, item);
     if (context.limits().isLarge() && item.type() != KeyType.STRING) {
       // A large command (one that is rerun with raised limits) must have enough memory left for the
       // payload.
-      context.limits().requireWritable(StoredCollection.storedBytes(item));
+      context.limits().checkWriteSize(StoredCollection.storedBytes(item));
     }
     try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
       whole.elements().forEach(value::add);
@@ -151,7 +151,7 @@ public final class DumpCommands {
   }
 
   private static WholeValue read(CommandContext context, ByteString key, ByteString bytes) {
-    context.charge(bytes.size());
+    context.chargeWork(bytes.size());
     RdbPayload payload =
         RdbPayload.parse(bytes)
             .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"));
@@ -167,14 +167,14 @@ public final class DumpCommands {
             element -> {
               if (code != RdbCodes.STRING) {
                 size[0] += element.bytes() + ELEMENT_OVERHEAD_BYTES;
-                context.charge(element.bytes() + ELEMENT_WORK);
+                context.chargeWork(element.bytes() + ELEMENT_WORK);
                 // The first element is subject only to the per-element size limit.
-                context.limits().requireWritable(elements.isEmpty() ? 0 : size[0]);
+                context.limits().checkWriteSize(elements.isEmpty() ? 0 : size[0]);
                 if (context.limits().isLarge()) {
                   // The decoded elements are briefly in memory together with the payload and the
                   // B+tree pages. Subtracting a third of the payload's size lets a plain payload of
                   // 64 MiB fit with 1 GiB of memory.
-                  context.limits().requireElements(elements.size(), size[0] - bytes.size() / 3);
+                  context.limits().checkElementLimits(elements.size(), size[0] - bytes.size() / 3);
                 }
               }
               if (element instanceof Element.Field field && field.expiresAtMillis() != 0) {

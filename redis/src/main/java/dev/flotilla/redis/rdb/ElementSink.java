@@ -24,15 +24,15 @@ final class ElementSink {
   }
 
   ByteString readString(RdbInput in) {
-    return checkSize(in.string(limits.elementBytes()));
+    return checkSize(in.string(limits.maxElementBytes()));
   }
 
   ByteString readPacked(PackedElements packed) {
-    return checkSize(packed.next(limits.elementBytes()));
+    return checkSize(packed.next(limits.maxElementBytes()));
   }
 
   private ByteString checkSize(ByteString text) {
-    if (text.size() > limits.elementBytes()) {
+    if (text.size() > limits.maxElementBytes()) {
       reject(limits.tooLargeMessage());
     }
     return text;

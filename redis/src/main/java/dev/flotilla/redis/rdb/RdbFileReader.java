@@ -152,7 +152,7 @@ public final class RdbFileReader {
           return new ModuleData(UnsupportedValues.skipModuleValue(in));
         }
         case RdbPayload.OPCODE_FUNCTION2 -> {
-          return new Library(in.string(limits.elementBytes()));
+          return new Library(in.string(limits.maxElementBytes()));
         }
         default -> {
           if (code == RdbCodes.HASH_TEMPLATE && version < RdbPayload.FIRST_VALKEY_VERSION) {

@@ -58,9 +58,10 @@ final class RdbGroupReader {
     readPending();
     for (long left = in.length(); left > 0; left--) {
       ByteString name = out.readString(in);
-      long seen = in.littleEndian(Long.BYTES);
-      long active = rdbType >= RdbCodes.STREAM_LISTPACKS_3 ? in.littleEndian(Long.BYTES) : seen;
-      out.add(new Element.Consumer(group, name, seen, active));
+      long seenAtMillis = in.littleEndian(Long.BYTES);
+      long activeAtMillis =
+          rdbType >= RdbCodes.STREAM_LISTPACKS_3 ? in.littleEndian(Long.BYTES) : seenAtMillis;
+      out.add(new Element.Consumer(group, name, seenAtMillis, activeAtMillis));
       readOwned(name);
     }
     if (rdbType >= RdbCodes.STREAM_LISTPACKS_5) {
@@ -116,7 +117,7 @@ final class RdbGroupReader {
 
   private boolean tryReserve(int bytes) {
     bufferedBytes += bytes;
-    if (bufferedBytes > out.limits.groupBytes()) {
+    if (bufferedBytes > out.limits.maxConsumerGroupBytes()) {
       out.reject(out.limits.tooManyPendingMessage());
     }
     return !out.isRejected();

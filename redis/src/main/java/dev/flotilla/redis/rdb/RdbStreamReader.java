@@ -83,7 +83,7 @@ final class RdbStreamReader {
     List<ByteString> names = new ArrayList<>();
     entryBytes = 0;
     for (long i = 0; i < nameCount; i++) {
-      ByteString name = node.next(out.limits.elementBytes());
+      ByteString name = node.next(out.limits.maxElementBytes());
       if (tryReserve(name)) {
         names.add(name);
       }
@@ -110,7 +110,7 @@ final class RdbStreamReader {
     boolean sameFields = (flags & FLAG_SAMEFIELDS) != 0;
     long count = sameFields ? nameCount : node.nextNumber();
     require(count > 0, "an entry of a stream has no fields");
-    int maxBytes = out.limits.elementBytes();
+    int maxBytes = out.limits.maxElementBytes();
     List<Element.Field> fields = new ArrayList<>();
     entryBytes = sameFields && names.size() < nameCount ? Integer.MAX_VALUE : 0;
     for (long i = 0; i < count; i++) {
@@ -141,7 +141,7 @@ final class RdbStreamReader {
    * limit. Even an empty string has a cost.
    */
   private boolean tryReserve(ByteString text) {
-    int maxBytes = out.limits.elementBytes();
+    int maxBytes = out.limits.maxElementBytes();
     entryBytes += text.size() > maxBytes ? Integer.MAX_VALUE : Math.max(text.size(), Long.BYTES);
     return entryBytes <= (long) maxBytes + StoredCollection.ENTRY_EXTRA_BYTES;
   }

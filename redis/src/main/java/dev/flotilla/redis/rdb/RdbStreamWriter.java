@@ -101,7 +101,7 @@ final class RdbStreamWriter implements AutoCloseable {
   }
 
   void add(Element.GroupElement element) {
-    isTooLarge |= bufferedBytes > limits.groupBytes();
+    isTooLarge |= bufferedBytes > limits.maxConsumerGroupBytes();
     if (isTooLarge) {
       return;
     }

@@ -250,7 +250,7 @@ final class RdbValueReader {
     templates.put(in.number(), names);
     reserveTemplateBytes(0);
     readCountAndRepeat(() -> {
-      names.add(in.string(limits.elementBytes()));
+      names.add(in.string(limits.maxElementBytes()));
       reserveTemplateBytes(names.getLast().size());
     });
   }
@@ -267,7 +267,7 @@ final class RdbValueReader {
     if (names == null) {
       throw in.formatError("a hash names a template that is missing");
     }
-    if (names.stream().anyMatch(name -> name.size() > limits.elementBytes())) {
+    if (names.stream().anyMatch(name -> name.size() > limits.maxElementBytes())) {
       out.reject(limits.tooLargeMessage());
     }
     return names;

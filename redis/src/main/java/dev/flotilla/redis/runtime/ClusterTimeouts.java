@@ -29,7 +29,7 @@ public final class ClusterTimeouts {
 
   /** Returns the extra time that a timeout allows for the network latency to distant nodes. */
   public static long latencyAllowanceNanos(KvService router) {
-    return ROUND_TRIPS * router.distanceNanos();
+    return ROUND_TRIPS * router.wanRttNanos();
   }
 
   public static CallOptions callOptions(KvService router) {

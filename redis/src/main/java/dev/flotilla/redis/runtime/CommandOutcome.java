@@ -30,7 +30,7 @@ public enum CommandOutcome {
     return EngineErrors.isTransient(reply) ? REFUSED : this;
   }
 
-  public boolean isRefusal() {
+  public boolean isTransientFailure() {
     return this == REFUSED || this == GROUP_DOWN;
   }
 }

@@ -13,21 +13,21 @@ import java.util.function.Supplier;
  *     such job at a time
  * @param maxOrdinaryRecords the number of keys and B+tree pages in a commit above which a job
  *     counts as large, even if it would fit an ordinary transaction
- * @param stepRecords the number of keys or pages per step, which is one Raft log entry
+ * @param recordsPerLogEntry the number of keys or pages per step, which is one Raft log entry
  * @param remainingQuota supplies the remaining bytes of each storage quota, by key prefix; may be
  *     called from any thread
  */
 public record LargeJobOptions(
     long memoryBytes,
     int maxOrdinaryRecords,
-    int stepRecords,
+    int recordsPerLogEntry,
     Supplier<Map<ByteString, Long>> remainingQuota) {
-  public LargeJobOptions(long memoryBytes, int maxOrdinaryRecords, int stepRecords) {
-    this(memoryBytes, maxOrdinaryRecords, stepRecords, Map::of);
+  public LargeJobOptions(long memoryBytes, int maxOrdinaryRecords, int recordsPerLogEntry) {
+    this(memoryBytes, maxOrdinaryRecords, recordsPerLogEntry, Map::of);
   }
 
   public LargeJobOptions withRemainingQuota(Supplier<Map<ByteString, Long>> remaining) {
-    return new LargeJobOptions(memoryBytes, maxOrdinaryRecords, stepRecords, remaining);
+    return new LargeJobOptions(memoryBytes, maxOrdinaryRecords, recordsPerLogEntry, remaining);
   }
 
   public static LargeJobOptions forHeap(long heapBytes) {

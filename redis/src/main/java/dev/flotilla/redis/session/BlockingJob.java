@@ -133,19 +133,19 @@ final class BlockingJob implements Waiter.Command {
       return;
     }
     this.signature = signature;
-    List<Runnable> followers = new ArrayList<>();
-    List<Runnable> existingFollowers =
-        sharesProbe ? idle.followers.putIfAbsent(signature, followers) : null;
-    if (existingFollowers != null) {
-      existingFollowers.add(() -> joinOrRun(signature, false));
+    List<Runnable> probeWaiters = new ArrayList<>();
+    List<Runnable> existingProbeWaiters =
+        sharesProbe ? idle.probeWaiters.putIfAbsent(signature, probeWaiters) : null;
+    if (existingProbeWaiters != null) {
+      existingProbeWaiters.add(() -> joinOrRun(signature, false));
       return;
     }
     submitToLane(result -> {
       onResult(result);
 
       if (sharesProbe) {
-        idle.followers.remove(signature);
-        followers.forEach(Runnable::run);
+        idle.probeWaiters.remove(signature);
+        probeWaiters.forEach(Runnable::run);
       }
     });
   }
@@ -162,7 +162,7 @@ final class BlockingJob implements Waiter.Command {
     lastResult = result;
     JobResult.Blocked unserved = result.blocked();
     long now = context.environment().nanoTime();
-    boolean refused = result.outcome().isRefusal();
+    boolean refused = result.outcome().isTransientFailure();
     failingSinceNanos = refused ? Objects.requireNonNullElse(failingSinceNanos, now) : null;
     if (source.isClosed() || (unblocked && (refused || (unserved != null && waiter == null)))) {
       complete(timeoutReply);

@@ -13,7 +13,7 @@ import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
-import dev.flotilla.redis.runtime.Handover;
+import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommandDispatcher {
   private final SessionContext context;
-  private final SessionPeer peer;
+  private final SessionConnection connection;
   private final Supplier<KeyPermissions> permissions;
 
   /** The connection's state that is shared with the lanes. */
@@ -64,14 +64,14 @@ final class CommandDispatcher {
 
   CommandDispatcher(
       SessionContext context,
-      SessionPeer peer,
+      SessionConnection connection,
       Supplier<KeyPermissions> permissions,
       JobSource source,
       CommandQueue queue,
       MultiState multi,
       boolean allowStaleReads) {
     this.context = context;
-    this.peer = peer;
+    this.connection = connection;
     this.permissions = permissions;
     this.source = source;
     this.queue = queue;
@@ -99,7 +99,7 @@ final class CommandDispatcher {
    */
   void start(PendingCommand command, CommandSpec spec, boolean mayBypassLanes) {
     try {
-      switch (spec.action()) {
+      switch (spec.sessionHandling()) {
         case BEGIN_MULTI -> queue.complete(command, multi.begin(database));
         case EXEC -> exec(command, multi.exec());
         case DISCARD -> queue.complete(command, multi.discard());
@@ -123,7 +123,7 @@ final class CommandDispatcher {
 
   private void checkMassDeletion(CommandSpec spec) {
     if (spec.has(CommandFlag.MASS_DELETION) && !permissions.get().mayMassDelete()) {
-      peer.onDenied(RedisKeys.prefix(database()), true);
+      connection.onDenied(RedisKeys.prefix(database()), true);
       throw new CommandError(EngineErrors.massDeletionDenied(spec.name()));
     }
   }
@@ -135,7 +135,7 @@ final class CommandDispatcher {
         Invocation.of(spec, command.arguments, database(), permissions.get(), maxValueBytes);
     ByteString forbidden = call.forbiddenKey();
     if (forbidden != null) {
-      peer.onDenied(forbidden, call.writes());
+      connection.onDenied(forbidden, call.writes());
       throw new CommandError(EngineErrors.NO_PERMISSION);
     }
     return call;
@@ -144,7 +144,7 @@ final class CommandDispatcher {
   private void run(PendingCommand command, Invocation call, boolean mayBypassLanes) {
     Consumer<JobResult> onResult =
         result -> {
-          if (!call.spec().needsCluster() && result.outcome().isRefusal()) {
+          if (!call.spec().needsCluster() && result.outcome().isTransientFailure()) {
             run(command, call, false); // retry: a PING must not fail just because its batch did
           } else {
             complete(command, result, result.reply(), false);
@@ -202,18 +202,18 @@ final class CommandDispatcher {
 
   private void recordResult(PendingCommand command, JobResult result) {
     command.result = result;
-    if (!result.outcome().isRefusal()) {
+    if (!result.outcome().isTransientFailure()) {
       queue.pipeline.recordKeyAccess();
     }
-    JobResult.Access denial = result.denial();
+    JobResult.Access denial = result.deniedAccess();
     if (denial != null) {
-      peer.onDenied(denial.key(), denial.write());
+      connection.onDenied(denial.key(), denial.write());
     }
   }
 
   void completeAsync(PendingCommand command, CompletableFuture<Reply> future) {
     CompletableFuture<Reply> safe = future.exceptionally(_ -> EngineErrors.INTERNAL);
-    Handover.thenAccept(
+    LoopFutures.thenAccept(
         safe,
         safe.isDone() ? Runnable::run : context.link().loop(),
         reply -> queue.complete(command, reply, CommandOutcome.ANSWERED.unlessTransient(reply)));
@@ -225,7 +225,7 @@ final class CommandDispatcher {
     for (int number : Arguments.flushedDatabases(allDatabases, command.arguments, database)) {
       KeyInterval range = KeyInterval.ofPrefix(RedisKeys.prefix(number));
       if (!permissions.get().mayWrite(range)) {
-        peer.onDenied(range.start(), true);
+        connection.onDenied(range.start(), true);
         throw new CommandError(EngineErrors.NO_PERMISSION);
       }
       ranges.add(range);
@@ -258,11 +258,11 @@ final class CommandDispatcher {
         };
     BlockingJob job =
         new BlockingJob(context, source, permissions, call, database, onBlocked, onReply);
-    boolean probeFirst = expectsToBlock;
+    boolean likelyToBlock = expectsToBlock;
     // The signature identifies equivalent pops, which can share one read of their keys.
     IdlePops.Signature signature = IdlePops.Signature.of(call);
     blocking = job;
-    context.link().toEngine().execute(() -> job.start(probeFirst, signature));
+    context.link().toEngine().execute(() -> job.start(likelyToBlock, signature));
   }
 
   /**
@@ -284,7 +284,7 @@ final class CommandDispatcher {
     multi.checkWatch(call);
     Consumer<JobResult> onResult =
         result -> {
-          multi.watch(result.revisions());
+          multi.watch(result.watchedRevisions());
           if (result.reply() instanceof Reply.Failure) {
             multi.recordFailure(call.spec());
           }
@@ -342,7 +342,8 @@ final class CommandDispatcher {
   private CompletableFuture<Reply> runLocal(Invocation call) {
     return source.isClosed()
         ? new CompletableFuture<>()
-        : Handover.toLoop(peer.runLocal(call.spec(), call.arguments()), context.link().loop());
+        : LoopFutures.toLoop(
+            connection.runLocal(call.spec(), call.arguments()), context.link().loop());
   }
 
   // ---- reads from the cache ----

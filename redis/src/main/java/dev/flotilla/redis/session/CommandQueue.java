@@ -19,7 +19,7 @@ final class CommandQueue {
 
   final PipelineState pipeline = new PipelineState();
 
-  private final SessionPeer peer;
+  private final SessionConnection connection;
   private final Runnable onProgress;
   private @Nullable PendingCommand head;
   private @Nullable PendingCommand tail;
@@ -35,8 +35,8 @@ final class CommandQueue {
    *
    * @param onProgress runs whenever a reply may have become ready to send
    */
-  CommandQueue(SessionPeer peer, Runnable onProgress) {
-    this.peer = peer;
+  CommandQueue(SessionConnection connection, Runnable onProgress) {
+    this.connection = connection;
     this.onProgress = onProgress;
   }
 
@@ -107,7 +107,7 @@ final class CommandQueue {
    * are blocked.
    */
   boolean block() {
-    headIsBlocked = headIsBlocked || (head != null && peer.beginWaiting());
+    headIsBlocked = headIsBlocked || (head != null && connection.beginWaiting());
     return headIsBlocked;
   }
 
@@ -118,7 +118,7 @@ final class CommandQueue {
   private void unblock() {
     if (headIsBlocked) {
       headIsBlocked = false;
-      peer.endWaiting();
+      connection.endWaiting();
     }
   }
 
@@ -131,7 +131,7 @@ final class CommandQueue {
     command.outcome = outcome;
     // After a transient error the client may resend its whole pipeline, so the rest of it must fail
     // too.
-    if (outcome.isRefusal()) {
+    if (outcome.isTransientFailure()) {
       pipeline.refuse();
     }
     onProgress.run();

@@ -52,7 +52,7 @@ public final class IdlePops {
       }
       List<ByteString> arguments = pop.arguments();
       int first =
-          pop.spec().keyPositions() instanceof KeyPositions.Counted counted
+          pop.spec().keyPositions() instanceof KeyPositions.Numkeys counted
               ? counted.index() + 1
               : 1;
       List<ByteString> others = new ArrayList<>(arguments.subList(0, first));
@@ -131,7 +131,7 @@ public final class IdlePops {
    * The pops that are waiting for the first probe of an equivalent pop, so that a burst of pops
    * needs only one probe.
    */
-  final Map<Signature, List<Runnable>> followers = new LinkedHashMap<>();
+  final Map<Signature, List<Runnable>> probeWaiters = new LinkedHashMap<>();
 
   public IdlePops(EngineEnvironment environment, LaneScheduler lanes) {
     this.environment = environment;

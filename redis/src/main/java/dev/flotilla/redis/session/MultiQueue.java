@@ -56,7 +56,7 @@ final class MultiQueue {
     }
     commands.add(command);
     changesSession |= command.local();
-    if (command.spec().action() == SessionAction.SELECT) {
+    if (command.spec().sessionHandling() == SessionAction.SELECT) {
       changesSession = true;
       long number = Integers.parse(command.arguments().get(1)).orElse(-1);
       database = number >= 0 && number < CommandContext.DATABASES ? (int) number : database;

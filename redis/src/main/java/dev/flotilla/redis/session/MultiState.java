@@ -134,7 +134,7 @@ final class MultiState {
 
   /** Makes the next EXEC fail if the failed command is a WATCH outside a MULTI. */
   void recordFailure(CommandSpec spec) {
-    if (queue == null && spec.action() == SessionAction.WATCH) {
+    if (queue == null && spec.sessionHandling() == SessionAction.WATCH) {
       watched.recordFailedWatch();
     }
   }
@@ -146,7 +146,7 @@ final class MultiState {
    */
   Reply reject(@Nullable CommandSpec spec, Reply error) {
     if (spec != null
-        && spec.action() == SessionAction.EXEC
+        && spec.sessionHandling() == SessionAction.EXEC
         && error instanceof Reply.Failure failure) {
       end();
       return execAbortError(failure);

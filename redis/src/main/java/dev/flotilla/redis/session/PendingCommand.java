@@ -84,7 +84,7 @@ public class PendingCommand {
   }
 
   public final boolean changesSubscriptions() {
-    return spec != null && spec.action().changesSubscriptions();
+    return spec != null && spec.sessionHandling().changesSubscriptions();
   }
 
   public final boolean isReadOnly() {

@@ -61,7 +61,7 @@ final class PipelineState {
    * are exempt, because they modify no data and the client needs their confirmation.
    */
   boolean mustRefuse(CommandSpec command) {
-    return refused && command.needsCluster() && !command.action().changesSubscriptions();
+    return refused && command.needsCluster() && !command.sessionHandling().changesSubscriptions();
   }
 
   /**
@@ -73,7 +73,7 @@ final class PipelineState {
    */
   boolean tryPause(CommandSpec command, int queued) {
     boolean expectsToWait =
-        command.has(CommandFlag.BLOCKING) || command.action().changesSubscriptions();
+        command.has(CommandFlag.BLOCKING) || command.sessionHandling().changesSubscriptions();
     boolean waitsLong = queued < 0 ? expectsToWait : queued >= LONG_MULTI_COMMANDS;
     long maxNanos = waitsLong ? MAX_BLOCKING_PAUSE_NANOS : queued < 0 ? 0 : MAX_MULTI_PAUSE_NANOS;
     if (pausedNanos >= maxNanos) {

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  */
 final class PushChannel implements Subscriber.Connection {
   private final LoopLink link;
-  private final SessionPeer peer;
+  private final SessionConnection connection;
   private final CommandQueue queue;
   private final Supplier<KeyPermissions> permissions;
   private final AtomicLong bytesInMailbox = new AtomicLong();
@@ -32,9 +32,12 @@ final class PushChannel implements Subscriber.Connection {
   private boolean overflowed;
 
   PushChannel(
-      LoopLink link, SessionPeer peer, CommandQueue queue, Supplier<KeyPermissions> permissions) {
+      LoopLink link,
+      SessionConnection connection,
+      CommandQueue queue,
+      Supplier<KeyPermissions> permissions) {
     this.link = link;
-    this.peer = peer;
+    this.connection = connection;
     this.queue = queue;
     this.permissions = permissions;
   }
@@ -54,7 +57,7 @@ final class PushChannel implements Subscriber.Connection {
 
   @Override
   public void push(Reply message) {
-    push(message, peer::push);
+    push(message, connection::push);
   }
 
   /**
@@ -71,8 +74,8 @@ final class PushChannel implements Subscriber.Connection {
     send(() -> {
       bytesInMailbox.addAndGet(-bytes);
       write.accept(content);
-      if (isLast || peer.unreadBytes() > Subscriber.MAX_UNREAD_BYTES) {
-        peer.disconnect(Subscriber.DisconnectReason.TOO_MUCH_UNREAD);
+      if (isLast || connection.unreadBytes() > Subscriber.MAX_UNREAD_BYTES) {
+        connection.disconnect(Subscriber.DisconnectReason.TOO_MUCH_UNREAD);
       }
     });
   }
@@ -84,7 +87,7 @@ final class PushChannel implements Subscriber.Connection {
 
   @Override
   public void onDenied(ByteString key) {
-    send(() -> peer.onDenied(key, false));
+    send(() -> connection.onDenied(key, false));
   }
 
   /**
@@ -95,13 +98,13 @@ final class PushChannel implements Subscriber.Connection {
   public void onWaiting() {
     send(() -> {
       if (!queue.block()) {
-        peer.disconnect(Subscriber.DisconnectReason.SUBSCRIBE_TIMEOUT);
+        connection.disconnect(Subscriber.DisconnectReason.SUBSCRIBE_TIMEOUT);
       }
     });
   }
 
   @Override
   public void disconnect(Subscriber.DisconnectReason reason) {
-    send(() -> peer.disconnect(reason));
+    send(() -> connection.disconnect(reason));
   }
 }

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RedisSession {
   private final SessionContext context;
-  private final SessionPeer peer;
+  private final SessionConnection connection;
 
   /** The connection's state that is shared with the event loop that executes its commands. */
   private final JobSource source = new JobSource();
@@ -33,7 +33,7 @@ public final class RedisSession {
   private final SessionTracking tracking;
   private final CommandDispatcher dispatcher;
 
-  private long largeBytes;
+  private long chargedLargeMemoryBytes;
 
   /** Prevents reentrant calls of {@link #advance}. */
   private boolean advancing;
@@ -50,20 +50,22 @@ public final class RedisSession {
    */
   public RedisSession(
       SessionContext context,
-      SessionPeer peer,
+      SessionConnection connection,
       Supplier<KeyPermissions> permissions,
       boolean allowStaleReads) {
     this.context = context;
-    this.peer = peer;
+    this.connection = connection;
     this.multi = new MultiState(context.inputLimits(), context.events());
-    this.queue = new CommandQueue(peer, this::advance);
+    this.queue = new CommandQueue(connection, this::advance);
     Supplier<PushChannel> channels =
-        () -> new PushChannel(context.link(), peer, queue, permissions);
+        () -> new PushChannel(context.link(), connection, queue, permissions);
     this.subscriptions = new SessionSubscriptions(context, queue, channels);
     this.tracking =
-        new SessionTracking(context, peer, source, channels.get(), subscriptions::isSubscriber);
+        new SessionTracking(
+            context, connection, source, channels.get(), subscriptions::isSubscriber);
     this.dispatcher =
-        new CommandDispatcher(context, peer, permissions, source, queue, multi, allowStaleReads);
+        new CommandDispatcher(
+            context, connection, permissions, source, queue, multi, allowStaleReads);
   }
 
   /** Queues a command, which does not start until {@link #advance} is called. */
@@ -116,7 +118,7 @@ public final class RedisSession {
 
   private boolean continuesPipeline() {
     return queue.size() > 0
-        || peer.continuesPipeline()
+        || connection.continuesPipeline()
         || (queue.pipeline.isRefused() && source.hasEndedInput());
   }
 
@@ -175,10 +177,10 @@ public final class RedisSession {
    * replies.
    */
   public void setLargeMemoryUsage(long inputBytes, long replyBytes) {
-    if (inputBytes + replyBytes + largeBytes > 0) {
+    if (inputBytes + replyBytes + chargedLargeMemoryBytes > 0) {
       source.largeInputBytes = inputBytes;
-      context.largeMemory().addConnectionBytes(inputBytes + replyBytes - largeBytes);
-      largeBytes = inputBytes + replyBytes;
+      context.largeMemory().addConnectionBytes(inputBytes + replyBytes - chargedLargeMemoryBytes);
+      chargedLargeMemoryBytes = inputBytes + replyBytes;
     }
   }
 
@@ -220,7 +222,7 @@ public final class RedisSession {
     PendingCommand completed = queue.poll();
     if (completed != null) {
       dispatcher.recordReply(completed);
-      peer.reply(completed);
+      connection.reply(completed);
     }
     return completed != null;
   }
@@ -258,7 +260,7 @@ public final class RedisSession {
             && !multi.isOpen()
             && (queue.started() == 0 || dispatcher.hasUnsentReads());
     // A local command, such as AUTH, is executed by the connection itself.
-    boolean local = !cached && peer.isLocal(spec);
+    boolean local = !cached && connection.isLocal(spec);
     boolean joinsMulti = multi.isOpen() && !spec.has(CommandFlag.RUNS_IN_MULTI);
     boolean barrier = !joinsMulti && (local || spec.has(CommandFlag.BARRIER));
     if ((!cached && dispatcher.hasUnsentReads())
@@ -266,7 +268,9 @@ public final class RedisSession {
       return false;
     }
     Reply refusal =
-        queue.pipeline.mustRefuse(spec) ? EngineErrors.PIPELINE_REFUSED : peer.admit(spec, command);
+        queue.pipeline.mustRefuse(spec)
+            ? EngineErrors.PIPELINE_REFUSED
+            : connection.admit(spec, command);
     if (source.isClosed() || (refusal != null && trySuppressError(command, spec, refusal))) {
       return false;
     }
@@ -274,7 +278,9 @@ public final class RedisSession {
     if (barrier) {
       queue.makeBarrier(command);
     }
-    if (refusal == null && subscriptions.isSubscriber() && peer.version() == RespVersion.RESP2) {
+    if (refusal == null
+        && subscriptions.isSubscriber()
+        && connection.version() == RespVersion.RESP2) {
       refusal = PubSubCommands.replyWhileSubscribed(spec, command.arguments);
     }
     if (refusal != null) {
@@ -285,7 +291,7 @@ public final class RedisSession {
     } else if (joinsMulti) {
       dispatcher.addToMulti(command, spec, local);
     } else if (local) {
-      dispatcher.completeAsync(command, peer.runLocal(spec, command.arguments));
+      dispatcher.completeAsync(command, connection.runLocal(spec, command.arguments));
     } else if (command.changesSubscriptions()) {
       subscriptions.change(command, spec);
     } else {
@@ -315,7 +321,7 @@ public final class RedisSession {
       context.environment().after(PipelineState.PAUSE_NANOS, context.link().loop(), retry);
     } else if (command.changesSubscriptions() && !multi.isOpen()) {
       command.isPaused = true;
-      peer.disconnect(Subscriber.DisconnectReason.SUBSCRIBE_TIMEOUT);
+      connection.disconnect(Subscriber.DisconnectReason.SUBSCRIBE_TIMEOUT);
     }
     return command.isPaused;
   }

@@ -7,7 +7,7 @@ import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.RUNS_IN_MULTI;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
-import static dev.flotilla.redis.command.CommandTrait.NO_CLUSTER;
+import static dev.flotilla.redis.command.CommandTrait.RUNS_LOCALLY;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -47,7 +47,7 @@ public final class SessionCommands {
             STALE,
             FAST,
             CHANGES_CONNECTION,
-            NO_CLUSTER,
+            RUNS_LOCALLY,
             SessionAction.SELECT)
         .group(CommandGroup.TRANSACTIONS)
         .add(
@@ -62,7 +62,7 @@ public final class SessionCommands {
             FAST,
             CHANGES_CONNECTION,
             RUNS_IN_MULTI,
-            NO_CLUSTER,
+            RUNS_LOCALLY,
             SessionAction.BEGIN_MULTI)
         .add(
             "EXEC",
@@ -88,7 +88,7 @@ public final class SessionCommands {
             FAST,
             CHANGES_CONNECTION,
             RUNS_IN_MULTI,
-            NO_CLUSTER,
+            RUNS_LOCALLY,
             SessionAction.DISCARD)
         .add(
             "WATCH key [key ...]",
@@ -115,7 +115,7 @@ public final class SessionCommands {
             STALE,
             FAST,
             CHANGES_CONNECTION,
-            NO_CLUSTER,
+            RUNS_LOCALLY,
             SessionAction.UNWATCH);
   }
 

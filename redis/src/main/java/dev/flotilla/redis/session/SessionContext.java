@@ -9,7 +9,7 @@ import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
-import dev.flotilla.redis.runtime.LargeMemory;
+import dev.flotilla.redis.runtime.LargeCommandMemory;
 import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.waiting.Waiters;
@@ -38,7 +38,7 @@ public record SessionContext(
     CommandTable table,
     IntSupplier maxValueBytes,
     InputLimits inputLimits,
-    LargeMemory largeMemory,
+    LargeCommandMemory largeMemory,
     EngineEvents events,
     EngineEnvironment environment,
     LoopLink link,

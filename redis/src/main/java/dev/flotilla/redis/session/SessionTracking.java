@@ -48,7 +48,7 @@ public final class SessionTracking implements InvalidationInbox {
   private static final long UNTRACKED = -1;
 
   private final SessionContext context;
-  private final SessionPeer peer;
+  private final SessionConnection connection;
 
   /** The connection's state that is shared with the engine loop. */
   private final JobSource source;
@@ -63,12 +63,12 @@ public final class SessionTracking implements InvalidationInbox {
 
   SessionTracking(
       SessionContext context,
-      SessionPeer peer,
+      SessionConnection connection,
       JobSource source,
       PushChannel channel,
       BooleanSupplier isSubscriber) {
     this.context = context;
-    this.peer = peer;
+    this.connection = connection;
     this.source = source;
     this.channel = channel;
     this.isSubscriber = isSubscriber;
@@ -135,7 +135,7 @@ public final class SessionTracking implements InvalidationInbox {
    *     only concerns the connection or leaves a MULTI open
    */
   void onStarted(PendingCommand command, CommandSpec spec, boolean keepsOverride) {
-    boolean isExec = spec.action() == SessionAction.EXEC;
+    boolean isExec = spec.sessionHandling() == SessionAction.EXEC;
     // An EXEC is a barrier (later commands wait for it) if its MULTI may change connection state,
     // such as tracking.
     if (tracker != null || (isExec && command.isBarrier)) {
@@ -208,10 +208,10 @@ public final class SessionTracking implements InvalidationInbox {
     channel.push(
         names,
         _ -> {
-          if (peer.version() == RespVersion.RESP3) {
-            peer.push(new Reply.Push(List.of(INVALIDATE, names)));
+          if (connection.version() == RespVersion.RESP3) {
+            connection.push(new Reply.Push(List.of(INVALIDATE, names)));
           } else if (redirected && isSubscriber.getAsBoolean()) {
-            peer.push(new Reply.Push(List.of(MESSAGE, CHANNEL, names)));
+            connection.push(new Reply.Push(List.of(MESSAGE, CHANNEL, names)));
           }
         });
   }
@@ -221,8 +221,8 @@ public final class SessionTracking implements InvalidationInbox {
     channel.push(
         new Reply.Push(List.of(REDIRECT_BROKEN, Reply.integer(id))),
         message -> {
-          if (peer.version() == RespVersion.RESP3) {
-            peer.push(message);
+          if (connection.version() == RespVersion.RESP3) {
+            connection.push(message);
           }
         });
   }

@@ -98,7 +98,7 @@ final class SetAlgebra {
         .add(
             "SINTERCARD numkeys key [key ...] [LIMIT limit]",
             -3,
-            KeyPositions.counted(1),
+            KeyPositions.numkeys(1),
             "Counts the members that all sets have.",
             SetAlgebra::sintercard,
             READONLY);
@@ -112,7 +112,7 @@ final class SetAlgebra {
   private static CommandHandler storing(Operation operation) {
     return (context, arguments) -> {
       List<ByteString> members = operation.apply(context, arguments.subList(2, arguments.size()));
-      context.limits().requireWritable(members.stream().mapToLong(ByteString::size).sum());
+      context.limits().checkWriteSize(members.stream().mapToLong(ByteString::size).sum());
       TreeMembers destination = TreeMembers.replacing(context, arguments.get(1));
       members.forEach(destination::add);
       destination.save();
@@ -148,7 +148,7 @@ final class SetAlgebra {
     List<TreeMembers> sets = open(context, keys);
     context
         .limits()
-        .requireElements(
+        .checkElementLimits(
             sets.stream().mapToLong(TreeMembers::size).sum(),
             sets.stream().mapToLong(TreeMembers::bytes).sum());
     Set<ByteString> members = new LinkedHashSet<>();
@@ -188,7 +188,7 @@ final class SetAlgebra {
     long from = 0;
     long to = Math.max(limit, FIRST_WINDOW);
     while (from < size && common.size() < limit) {
-      context.limits().requireElements(Math.min(to, size), 0);
+      context.limits().checkElementLimits(Math.min(to, size), 0);
       for (ByteString member : smallest.range(from, to)) {
         if (common.size() < limit && isInAll(others, member)) {
           common.add(member);
@@ -209,7 +209,7 @@ final class SetAlgebra {
    */
   private static boolean isInAll(List<TreeMembers> sets, ByteString member) {
     for (TreeMembers set : sets) {
-      if (!set.contains(member) && !set.incomplete()) {
+      if (!set.contains(member) && !set.hasMissingPages()) {
         return false;
       }
     }

@@ -155,7 +155,7 @@ public final class SetMemberCommands {
     TreeMembers destination = TreeMembers.open(context, arguments.get(2));
     // If a B+tree page of the source is not loaded, the command will be rerun. Continue anyway, so
     // that the destination's missing pages are fetched too.
-    if (!source.remove(member) && !source.incomplete()) {
+    if (!source.remove(member) && !source.hasMissingPages()) {
       return Reply.ZERO;
     }
     context.notifyKeyEvent(arguments.get(1), KeyEvent.SREM);

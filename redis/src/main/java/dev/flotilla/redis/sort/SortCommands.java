@@ -28,7 +28,8 @@ public final class SortCommands {
         .add(
             "SORT" + SYNTAX + " [STORE destination]",
             -2,
-            new KeyPositions.FirstAndStored(2, List.of("STORE"), SortCommands::optionArgumentCount),
+            new KeyPositions.FirstAndStoreOption(
+                2, List.of("STORE"), SortCommands::optionArgumentCount),
             "Returns or stores the sorted elements of a list, a set or a sorted set.",
             (context, arguments) -> Sorting.run(context, arguments, true),
             WRITE,
@@ -37,7 +38,7 @@ public final class SortCommands {
         .add(
             "SORT_RO" + SYNTAX,
             -2,
-            new KeyPositions.FirstAndStored(2, List.of(), SortCommands::optionArgumentCount),
+            new KeyPositions.FirstAndStoreOption(2, List.of(), SortCommands::optionArgumentCount),
             "Returns the sorted elements of a list, a set or a sorted set.",
             (context, arguments) -> Sorting.run(context, arguments, false),
             READONLY);

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.sort;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.redis.tree.LiveHashes;
+import dev.flotilla.redis.tree.LazyFieldExpiry;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
@@ -64,10 +64,10 @@ final class SortPattern {
     }
     // Counts the cost of the field lookup towards the command's work budget, which is measured in
     // bytes.
-    context.charge(text.size());
+    context.chargeWork(text.size());
     ItemSummary found = context.peek(key);
     return found != null && found.type().requireKnown() == KeyType.HASH
-        ? LiveHashes.open(context, key).get(text.substring(keyEnd + 2))
+        ? LazyFieldExpiry.openHash(context, key).get(text.substring(keyEnd + 2))
         : null;
   }
 }

@@ -112,12 +112,12 @@ final class Sorting {
   private <T> List<ByteString> select(StoredCollection<T> source, Function<T, ByteString> element) {
     IndexRange all = IndexRange.between(0, source.size());
     IndexRange range = skipSorting ? applyLimit(all, descending) : all;
-    context.limits().requireElements(range.length(), 0);
-    context.charge(range.length() * ELEMENT_COST);
+    context.limits().checkElementLimits(range.length(), 0);
+    context.chargeWork(range.length() * ELEMENT_COST);
     List<ByteString> elements =
         source.range(range.from(), range.to()).stream().map(element).toList();
     // The command is rerun once the collection's missing B+tree pages have been fetched.
-    if (source.incomplete()) {
+    if (source.hasMissingPages()) {
       throw NotReadYet.INSTANCE;
     }
     if (skipSorting) {
@@ -140,7 +140,7 @@ final class Sorting {
     for (ByteString element : elements) {
       ByteString weight = byPattern.valueFor(context, element);
       bytes += weight == null ? 0 : weight.size();
-      context.limits().requireElements(0, bytes);
+      context.limits().checkElementLimits(0, bytes);
       items.add(
           alphabetical
               ? new SortItem(element, 0, weight)
@@ -164,15 +164,15 @@ final class Sorting {
 
   private Reply replyOrStore(List<ByteString> elements) {
     long size = (long) elements.size() * getPatterns.size();
-    context.limits().requireElements(size, 0);
-    context.charge(size * ELEMENT_COST);
+    context.limits().checkElementLimits(size, 0);
+    context.chargeWork(size * ELEMENT_COST);
     List<@Nullable ByteString> values = new ArrayList<>((int) size);
     long bytes = 0;
     for (ByteString element : elements) {
       for (SortPattern get : getPatterns) {
         ByteString value = get.valueFor(context, element);
         bytes += value == null ? 0 : value.size();
-        context.limits().requireElements(0, bytes);
+        context.limits().checkElementLimits(0, bytes);
         values.add(value);
       }
     }
@@ -183,7 +183,7 @@ final class Sorting {
       }
       return Reply.array(replies);
     }
-    context.limits().requireWritable(bytes);
+    context.limits().checkWriteSize(bytes);
     TreeList list = TreeList.replacing(context, destination);
     for (ByteString value : values) {
       list.addLast(value == null ? ByteString.EMPTY : value);

@@ -10,7 +10,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.stream.OpenGroup.Delivery;
+import dev.flotilla.redis.stream.OpenConsumerGroup.Delivery;
 import dev.flotilla.redis.tree.GroupConsumers.Consumer;
 import dev.flotilla.redis.tree.PendingEntries.Pending;
 import dev.flotilla.redis.tree.TreeStream;
@@ -45,7 +45,7 @@ final class ClaimCommands {
             ClaimCommands::xclaim,
             WRITE,
             FAST,
-            OpenGroup.REQUIRED_FEATURE_LEVEL)
+            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL)
         .add(
             "XAUTOCLAIM key group consumer min-idle-time start [COUNT count] [JUSTID]",
             -6,
@@ -54,7 +54,7 @@ final class ClaimCommands {
             ClaimCommands::xautoclaim,
             WRITE,
             FAST,
-            OpenGroup.REQUIRED_FEATURE_LEVEL);
+            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL);
   }
 
   /** The options of one claiming command, and the entries that it has claimed so far. */
@@ -85,19 +85,19 @@ final class ClaimCommands {
     }
 
     void claimEntry(
-        OpenGroup group, Consumer consumer, TreeStream.Item entry, long deliveriesBefore) {
+        OpenConsumerGroup group, Consumer consumer, TreeStream.Item entry, long deliveriesBefore) {
       long count = deliveries >= 0 ? deliveries : deliveriesBefore + (onlyIds ? 0 : 1);
       group.pending.put(new Pending(entry.id(), consumer.number(), deliveredAtMillis, count));
       claimed.add(onlyIds ? StreamIds.reply(entry.id()) : replyBuilder.entry(entry));
     }
 
-    void save(OpenGroup group, Consumer consumer) {
+    void save(OpenConsumerGroup group, Consumer consumer) {
       group.save(consumer, claimed.isEmpty() ? Delivery.NOTHING : Delivery.PENDING_ENTRIES, now);
     }
   }
 
   private static Reply xclaim(CommandContext context, List<ByteString> arguments) {
-    OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
+    OpenConsumerGroup group = OpenConsumerGroup.of(context, arguments.get(1), arguments.get(2));
     Claim claim =
         new Claim(
             context.limits(),
@@ -133,7 +133,7 @@ final class ClaimCommands {
     // The client's clock may be wrong.
     claim.deliveredAtMillis = time < 0 || time > claim.now ? claim.now : time;
     if (lastId.compareTo(group.group().lastId()) > 0) {
-      group.moveTo(lastId, group.group().entriesRead());
+      group.setPosition(lastId, group.group().entriesRead());
     }
     Consumer consumer =
         group.getOrCreateConsumer(context, arguments.get(1), arguments.get(3), claim.now);
@@ -164,7 +164,7 @@ final class ClaimCommands {
       }
     }
     count = Math.min(count, StreamReplyBuilder.MAX_DELIVERED);
-    OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
+    OpenConsumerGroup group = OpenConsumerGroup.of(context, arguments.get(1), arguments.get(2));
     Consumer consumer =
         group.getOrCreateConsumer(context, arguments.get(1), arguments.get(3), claim.now);
     List<Reply> deleted = new ArrayList<>();
@@ -173,14 +173,14 @@ final class ClaimCommands {
     for (Pending pending : group.pending.between(start, Id.MAX, attempts + 1)) {
       if (attempts-- == 0
           || claim.claimed.size() + deleted.size() == count
-          || group.stream.lookedUpBytes() >= StreamReplyBuilder.MAX_DELIVERED_BYTES) {
+          || group.stream.requestedLeafBytes() >= StreamReplyBuilder.MAX_DELIVERED_BYTES) {
         next = pending.id();
         break;
       }
       TreeStream.Item entry = group.stream.get(pending.id());
       if (entry != null && claim.isIdle(pending)) {
         claim.claimEntry(group, consumer, entry, pending.deliveries());
-      } else if (entry == null && !group.stream.incomplete()) {
+      } else if (entry == null && !group.stream.hasMissingPages()) {
         group.pending.remove(pending.id());
         deleted.add(StreamIds.reply(pending.id()));
       }

@@ -2,9 +2,9 @@ package dev.flotilla.redis.stream;
 
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.stream.OpenGroup.REQUIRED_FEATURE_LEVEL;
+import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
+import static dev.flotilla.redis.stream.OpenConsumerGroup.REQUIRED_FEATURE_LEVEL;
 import static dev.flotilla.redis.stream.StreamInfo.KEY_AFTER_SUBCOMMAND;
 
 import com.google.protobuf.ByteString;
@@ -46,7 +46,7 @@ final class ConsumerGroupCommands {
             "Sets the id after which a group gets entries.",
             ConsumerGroupCommands::setId,
             WRITE,
-            alwaysNotifies(KeyEvent.XGROUP_SETID),
+            notifiesEvenIfUnchanged(KeyEvent.XGROUP_SETID),
             REQUIRED_FEATURE_LEVEL)
         .add(
             "XGROUP|DESTROY key group",
@@ -115,13 +115,14 @@ final class ConsumerGroupCommands {
     }
     stream.header(header.encode());
     stream.groups().create(arguments.get(3), id, options.entriesRead);
-    stream.purgeAndSave();
+    stream.purgeDestroyedGroupsAndSave();
     return Reply.OK;
   }
 
   private static Reply setId(CommandContext context, List<ByteString> arguments) {
     GroupOptions options = GroupOptions.parse(arguments, false);
-    OpenGroup group = OpenGroup.ofSubcommand(openExisting(context, arguments), arguments);
+    OpenConsumerGroup group =
+        OpenConsumerGroup.ofSubcommand(openExisting(context, arguments), arguments);
     if (arguments.size() > 7) {
       throw Errors.subcommandSyntax(arguments);
     }
@@ -130,8 +131,8 @@ final class ConsumerGroupCommands {
         StreamIds.isSymbol(idArgument, '$')
             ? group.header.lastId()
             : StreamIds.parseBound(idArgument, 0);
-    group.moveTo(id, options.entriesRead);
-    group.stream.purgeAndSave();
+    group.setPosition(id, options.entriesRead);
+    group.stream.purgeDestroyedGroupsAndSave();
     return Reply.OK;
   }
 
@@ -146,23 +147,25 @@ final class ConsumerGroupCommands {
   }
 
   private static Reply createConsumer(CommandContext context, List<ByteString> arguments) {
-    OpenGroup group = OpenGroup.ofSubcommand(openExisting(context, arguments), arguments);
+    OpenConsumerGroup group =
+        OpenConsumerGroup.ofSubcommand(openExisting(context, arguments), arguments);
     if (group.consumers.find(arguments.get(4)) != null) {
       return Reply.ZERO;
     }
     group.consumers.create(arguments.get(4), context.now());
-    group.stream.purgeAndSave();
+    group.stream.purgeDestroyedGroupsAndSave();
     return Reply.ONE;
   }
 
   private static Reply deleteConsumer(CommandContext context, List<ByteString> arguments) {
-    OpenGroup group = OpenGroup.ofSubcommand(openExisting(context, arguments), arguments);
+    OpenConsumerGroup group =
+        OpenConsumerGroup.ofSubcommand(openExisting(context, arguments), arguments);
     Consumer consumer = group.consumers.find(arguments.get(4));
     if (consumer != null) {
       context.notifyKeyEvent(arguments.get(2), KeyEvent.XGROUP_DELCONSUMER);
     }
     long pending = consumer == null ? 0 : group.consumers.remove(consumer);
-    group.stream.purgeAndSave();
+    group.stream.purgeDestroyedGroupsAndSave();
     return Reply.integer(pending);
   }
 

@@ -93,7 +93,7 @@ final class EntryDeletions {
             (context, arguments) -> new EntryDeletions(context, arguments).xackdel(arguments),
             WRITE,
             FAST,
-            OpenGroup.REQUIRED_FEATURE_LEVEL);
+            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL);
   }
 
   private Reply xdel(List<ByteString> arguments) {
@@ -116,7 +116,7 @@ final class EntryDeletions {
 
   private Reply xackdel(List<ByteString> arguments) {
     Request request = Request.parse(new Options(arguments, 3));
-    OpenGroup group = OpenGroup.find(stream, arguments.get(2));
+    OpenConsumerGroup group = OpenConsumerGroup.find(stream, arguments.get(2));
     if (group == null) {
       return Reply.array(Collections.nCopies(request.ids.size(), NOT_FOUND));
     }

@@ -27,7 +27,7 @@ final class GroupInfo {
   }
 
   /** Describes a group for XINFO GROUPS. */
-  Reply describe(OpenGroup group) {
+  Reply describe(OpenConsumerGroup group) {
     List<Reply> info = new ArrayList<>();
     put(info, "name", name(group.group().name()));
     put(info, "consumers", Reply.integer(group.consumers.count()));
@@ -37,7 +37,7 @@ final class GroupInfo {
   }
 
   /** Describes a consumer for XINFO CONSUMERS. */
-  Reply describe(OpenGroup group, Consumer consumer, long now) {
+  Reply describe(OpenConsumerGroup group, Consumer consumer, long now) {
     long active = consumer.activeAtMillis();
     List<Reply> info = new ArrayList<>();
     put(info, "name", name(consumer.name()));
@@ -55,7 +55,7 @@ final class GroupInfo {
    *
    * @param count the maximum number of pending entries to list for the group and for each consumer
    */
-  Reply describeFully(OpenGroup group, long count) {
+  Reply describeFully(OpenConsumerGroup group, long count) {
     List<Reply> pending = new ArrayList<>();
     for (Pending entry : group.pending.between(Id.MIN, Id.MAX, count)) {
       pending.add(
@@ -80,10 +80,10 @@ final class GroupInfo {
     return Reply.map(info);
   }
 
-  private Reply describeFully(OpenGroup group, Consumer consumer, long count) {
+  private Reply describeFully(OpenConsumerGroup group, Consumer consumer, long count) {
     List<Reply> pending = new ArrayList<>();
     for (Pending entry : group.pending.between(Id.MIN, Id.MAX, count, consumer)) {
-      limits.requireElements(++elements, bytes);
+      limits.checkElementLimits(++elements, bytes);
       pending.add(
           Reply.array(
               StreamIds.reply(entry.id()),
@@ -99,7 +99,7 @@ final class GroupInfo {
     return Reply.map(info);
   }
 
-  private static void putPosition(List<Reply> info, OpenGroup group) {
+  private static void putPosition(List<Reply> info, OpenConsumerGroup group) {
     long read = group.group().entriesRead();
     put(info, "last-delivered-id", StreamIds.reply(group.group().lastId()));
     put(info, "entries-read", read == StreamGroups.UNKNOWN ? Reply.NULL : Reply.integer(read));
@@ -108,7 +108,7 @@ final class GroupInfo {
 
   private Reply name(ByteString name) {
     bytes += name.size();
-    limits.requireElements(++elements, bytes);
+    limits.checkElementLimits(++elements, bytes);
     return Reply.bulk(name);
   }
 }

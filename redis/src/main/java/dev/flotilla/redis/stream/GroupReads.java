@@ -7,7 +7,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.CommandTrait;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.stream.OpenGroup.Delivery;
+import dev.flotilla.redis.stream.OpenConsumerGroup.Delivery;
 import dev.flotilla.redis.tree.GroupConsumers.Consumer;
 import dev.flotilla.redis.tree.PendingEntries.Pending;
 import dev.flotilla.redis.tree.TreeStream;
@@ -41,7 +41,7 @@ final class GroupReads {
         "Gives a consumer its group's next entries, or its own pending ones, and may wait.",
         GroupReads::xreadgroup,
         WRITE,
-        OpenGroup.REQUIRED_FEATURE_LEVEL,
+        OpenConsumerGroup.REQUIRED_FEATURE_LEVEL,
         new CommandTrait.WaitsFor(KeyType.STREAM));
   }
 
@@ -59,21 +59,21 @@ final class GroupReads {
       return reads.replyBuilder.build();
     }
     return options.blocks()
-        ? context.blockInGroup(
+        ? context.blockInConsumerGroup(
             member.group(), options.keys(), options.timeoutMillis(), Reply.NULL_ARRAY, arguments)
         : Reply.NULL_ARRAY;
   }
 
   private void read(ByteString key, ByteString id) {
     TreeStream stream = TreeStream.open(context, key);
-    OpenGroup group = OpenGroup.find(stream, member.group());
+    OpenConsumerGroup group = OpenConsumerGroup.find(stream, member.group());
     if (group == null && context.isDiscarded()) {
       // Some data is not loaded yet, so the command will be rerun. Continue with the other streams,
       // so that their missing B+tree pages are fetched too.
       return;
     }
     if (group == null) {
-      throw OpenGroup.noKeyOrGroup(key, member.group(), " in XREADGROUP with GROUP option");
+      throw OpenConsumerGroup.noKeyOrGroup(key, member.group(), " in XREADGROUP with GROUP option");
     }
     Id after = parseAfter(id);
     long now = context.now();
@@ -103,14 +103,14 @@ final class GroupReads {
         : (int) Math.min(options.count(), replyBuilder.remainingEntries());
   }
 
-  private Delivery deliver(ByteString key, OpenGroup group, Consumer consumer, long now) {
+  private Delivery deliver(ByteString key, OpenConsumerGroup group, Consumer consumer, long now) {
     Id last = group.group().lastId();
     if (last.compareTo(group.header.lastId()) >= 0 || replyBuilder.remainingBytes() <= 0) {
       return Delivery.NOTHING;
     }
     List<TreeStream.Item> entries =
         group.stream.after(last, count(), replyBuilder.remainingBytes());
-    if (group.stream.incomplete() && !options.noAck()) {
+    if (group.stream.hasMissingPages() && !options.noAck()) {
       group.pending.prefetch(consumer, last);
     }
     if (entries.isEmpty()) {
@@ -128,7 +128,7 @@ final class GroupReads {
   }
 
   private Delivery redeliver(
-      ByteString key, OpenGroup group, Consumer consumer, Id after, long now) {
+      ByteString key, OpenConsumerGroup group, Consumer consumer, Id after, long now) {
     long remainingBytes = replyBuilder.remainingBytes();
     List<Reply> entries = new ArrayList<>();
     Delivery delivery = Delivery.NOTHING;
@@ -141,7 +141,7 @@ final class GroupReads {
             new Pending(pending.id(), pending.consumer(), now, pending.deliveries() + 1));
         delivery = Delivery.ENTRIES;
       }
-      if (group.stream.lookedUpBytes() >= remainingBytes) {
+      if (group.stream.requestedLeafBytes() >= remainingBytes) {
         break;
       }
     }

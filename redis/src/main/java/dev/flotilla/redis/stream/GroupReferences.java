@@ -93,7 +93,7 @@ final class GroupReferences {
       Id next = upcoming.pollFirst();
       long gapEnd = next == null ? end : Math.min(end, stream.countBelow(next, false));
       long taken = Math.min(left, gapEnd - rank);
-      if (taken > 0 && !stream.incomplete()) {
+      if (taken > 0 && !stream.hasMissingPages()) {
         ranges.add(IndexRange.between(rank, rank + taken));
         left -= taken;
       }
@@ -103,7 +103,7 @@ final class GroupReferences {
       lastSkipped = next;
       rank = stream.countBelow(next, true);
     }
-    return stream.incomplete() ? List.of() : ranges;
+    return stream.hasMissingPages() ? List.of() : ranges;
   }
 
   /** Returns the lowest {@code count} IDs in a range that are pending in any group. */

@@ -41,7 +41,7 @@ final class PendingCommands {
             PendingCommands::xack,
             WRITE,
             FAST,
-            OpenGroup.REQUIRED_FEATURE_LEVEL)
+            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL)
         .add(
             "XPENDING key group [[IDLE min-idle-time] start end count [consumer]]",
             -3,
@@ -49,11 +49,12 @@ final class PendingCommands {
             "Counts or lists the entries that a group has not acknowledged.",
             PendingCommands::xpending,
             READONLY,
-            OpenGroup.REQUIRED_FEATURE_LEVEL);
+            OpenConsumerGroup.REQUIRED_FEATURE_LEVEL);
   }
 
   private static Reply xack(CommandContext context, List<ByteString> arguments) {
-    OpenGroup group = OpenGroup.find(TreeStream.open(context, arguments.get(1)), arguments.get(2));
+    OpenConsumerGroup group =
+        OpenConsumerGroup.find(TreeStream.open(context, arguments.get(1)), arguments.get(2));
     if (group == null) {
       return Reply.ZERO;
     }
@@ -61,7 +62,7 @@ final class PendingCommands {
     for (ByteString argument : arguments.subList(3, arguments.size())) {
       removed += group.pending.remove(StreamIds.parse(argument, 0)) ? 1 : 0;
     }
-    group.stream.purgeAndSave();
+    group.stream.purgeDestroyedGroupsAndSave();
     return Reply.integer(removed);
   }
 
@@ -86,11 +87,11 @@ final class PendingCommands {
 
   private static Reply xpending(CommandContext context, List<ByteString> arguments) {
     Search search = arguments.size() == 3 ? null : Search.parse(arguments);
-    OpenGroup group = OpenGroup.of(context, arguments.get(1), arguments.get(2));
+    OpenConsumerGroup group = OpenConsumerGroup.of(context, arguments.get(1), arguments.get(2));
     return search == null ? summary(group) : list(group, search, context.now(), context.limits());
   }
 
-  private static Reply summary(OpenGroup group) {
+  private static Reply summary(OpenConsumerGroup group) {
     List<Pending> first = group.pending.between(Id.MIN, Id.MAX, 1);
     Id last = group.pending.last();
     if (first.isEmpty() || last == null) {
@@ -110,7 +111,7 @@ final class PendingCommands {
         Reply.array(owners));
   }
 
-  private static Reply list(OpenGroup group, Search search, long now, JobLimits limits) {
+  private static Reply list(OpenConsumerGroup group, Search search, long now, JobLimits limits) {
     Consumer owner = search.consumer == null ? null : group.consumers.find(search.consumer);
     if (search.consumer != null && owner == null) {
       return Reply.EMPTY_ARRAY;
@@ -137,7 +138,7 @@ final class PendingCommands {
                   Reply.integer(entry.deliveries())));
         }
       }
-      limits.requireElements(found.size(), bytes);
+      limits.checkElementLimits(found.size(), bytes);
       if (entries.size() < batchSize || entries.getLast().id().equals(search.last)) {
         break;
       }

@@ -3,8 +3,8 @@ package dev.flotilla.redis.stream;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
+import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 
 import com.google.protobuf.ByteString;
@@ -62,7 +62,7 @@ public final class StreamCommands {
             "Sets the stream's last id, which new ids must exceed.",
             StreamCommands::xsetid,
             WRITE,
-            alwaysNotifies(KeyEvent.XSETID),
+            notifiesEvenIfUnchanged(KeyEvent.XSETID),
             DENYOOM,
             FAST);
     EntryDeletions.register(table);
@@ -143,7 +143,7 @@ public final class StreamCommands {
     if (trimming.apply(stream, added) > 0) {
       context.notifyKeyEvent(arguments.get(1), KeyEvent.XTRIM);
     }
-    stream.purgeAndSave();
+    stream.purgeDestroyedGroupsAndSave();
     return StreamIds.reply(id);
   }
 

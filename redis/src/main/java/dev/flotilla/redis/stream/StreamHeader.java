@@ -31,7 +31,7 @@ public record StreamHeader(Id lastId, long entriesAdded, Id maxDeletedId)
       return new StreamHeader(Id.MIN, 0, Id.MIN);
     }
     if (stored.size() != BYTES) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     ByteBuffer in = stored.asReadOnlyByteBuffer();
     return new StreamHeader(

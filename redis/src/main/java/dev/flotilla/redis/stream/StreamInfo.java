@@ -18,7 +18,8 @@ import java.util.function.Function;
 
 /** The subcommands of XINFO, which describe a stream, its consumer groups and their consumers. */
 final class StreamInfo {
-  static final KeyPositions KEY_AFTER_SUBCOMMAND = new KeyPositions.Range(2, 2, 1);
+  static final KeyPositions KEY_AFTER_SUBCOMMAND =
+      new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1);
 
   private static final long DEFAULT_COUNT = 10;
 
@@ -54,15 +55,16 @@ final class StreamInfo {
     return describeGroups(open(context, arguments), new GroupInfo(context.limits())::describe);
   }
 
-  private static Reply describeGroups(TreeStream stream, Function<OpenGroup, Reply> description) {
+  private static Reply describeGroups(
+      TreeStream stream, Function<OpenConsumerGroup, Reply> description) {
     return Reply.array(
         stream.groups().all().stream()
-            .map(group -> description.apply(new OpenGroup(stream, group)))
+            .map(group -> description.apply(new OpenConsumerGroup(stream, group)))
             .toList());
   }
 
   private static Reply consumers(CommandContext context, List<ByteString> arguments) {
-    OpenGroup group = OpenGroup.ofSubcommand(open(context, arguments), arguments);
+    OpenConsumerGroup group = OpenConsumerGroup.ofSubcommand(open(context, arguments), arguments);
     GroupInfo info = new GroupInfo(context.limits());
     long now = context.now();
     return Reply.array(

@@ -83,7 +83,7 @@ final class StreamReads {
             .take(count, fromEnd);
     // If a B+tree page is not loaded yet, the positions are only estimates, and the command will be
     // rerun.
-    return stream.incomplete() ? List.of() : stream.range(range.from(), range.to());
+    return stream.hasMissingPages() ? List.of() : stream.range(range.from(), range.to());
   }
 
   private static Reply xread(CommandContext context, List<ByteString> arguments) {

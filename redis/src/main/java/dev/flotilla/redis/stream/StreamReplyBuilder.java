@@ -22,10 +22,10 @@ final class StreamReplyBuilder {
 
   static final long MAX_DELIVERED_BYTES = 16 << 20;
 
-  private final List<Reply> pairs = new ArrayList<>();
-  private final List<Reply> flat = new ArrayList<>();
-  private long count;
-  private long strings;
+  private final List<Reply> resp2Pairs = new ArrayList<>();
+  private final List<Reply> resp3MapItems = new ArrayList<>();
+  private long entryCount;
+  private long namesAndValues;
   private long bytes;
   private final JobLimits limits;
 
@@ -36,16 +36,16 @@ final class StreamReplyBuilder {
   /** Counts an entry towards the limits, and returns its reply. */
   Reply entry(TreeStream.Item item) {
     List<ByteString> fields = item.fields();
-    count++;
-    strings += fields.size();
+    entryCount++;
+    namesAndValues += fields.size();
     bytes += item.payload().size();
-    limits.requireElements(strings / 2, bytes);
+    limits.checkElementLimits(namesAndValues / 2, bytes);
     return Reply.array(StreamIds.reply(item.id()), Reply.bulks(fields));
   }
 
   /** Counts a pending entry that has been deleted from the stream, and returns its reply. */
   Reply deletedEntry(Id id) {
-    count++;
+    entryCount++;
     return Reply.array(StreamIds.reply(id), Reply.NULL_ARRAY);
   }
 
@@ -62,7 +62,7 @@ final class StreamReplyBuilder {
    * starved.
    */
   int remainingEntries() {
-    return (int) Math.max(1, MAX_DELIVERED - count);
+    return (int) Math.max(1, MAX_DELIVERED - entryCount);
   }
 
   long remainingBytes() {
@@ -71,16 +71,16 @@ final class StreamReplyBuilder {
 
   void add(ByteString key, Reply entries) {
     List<Reply> pair = List.of(Reply.bulk(key), entries);
-    pairs.add(Reply.array(pair));
-    flat.addAll(pair);
+    resp2Pairs.add(Reply.array(pair));
+    resp3MapItems.addAll(pair);
   }
 
   boolean isEmpty() {
-    return flat.isEmpty();
+    return resp3MapItems.isEmpty();
   }
 
   /** Returns the reply with all {@linkplain #add added} entries, grouped by stream. */
   Reply build() {
-    return new Reply.Versioned(Reply.array(pairs), Reply.map(flat));
+    return new Reply.Versioned(Reply.array(resp2Pairs), Reply.map(resp3MapItems));
   }
 }

@@ -86,11 +86,11 @@ final class Trimming {
       // Only whole blocks are removed, so most XADDs to a capped stream do not rewrite its first
       // B+tree pages. As in Redis, the policies that examine each entry are an exception.
       boolean inBlocks = policy == null || policy == Policy.KEEPREF;
-      if (inBlocks && count > 0 && count < stream.size() && !stream.incomplete()) {
+      if (inBlocks && count > 0 && count < stream.size() && !stream.hasMissingPages()) {
         count = stream.startOfBlock(count, entriesAdded);
       }
     }
-    if (count <= 0 || stream.incomplete()) {
+    if (count <= 0 || stream.hasMissingPages()) {
       return 0;
     }
     if (policy == Policy.ACKED) {

@@ -40,7 +40,7 @@ public final class BitOperations {
         .add(
             "BITOP (AND | OR | XOR | NOT) destination key [key ...]",
             -4,
-            new KeyPositions.Range(2, -1, 1),
+            new KeyPositions.Range(/* first= */ 2, /* last= */ -1, /* step= */ 1),
             "Combines the bits of strings, and stores the result.",
             BitOperations::run,
             WRITE,

@@ -52,7 +52,7 @@ public final class CommonSubsequence {
     this.second = second.toByteArray();
     this.rowWords = Math.ceilDiv(second.size(), Long.SIZE);
     int words = (first.size() + 1) * rowWords;
-    context.charge((long) words * Long.BYTES);
+    context.chargeWork((long) words * Long.BYTES);
     this.rows = new long[words];
     fill();
   }

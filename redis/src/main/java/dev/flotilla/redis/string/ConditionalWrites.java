@@ -63,7 +63,7 @@ public final class ConditionalWrites {
                 + StringCommands.EXPIRY_SYNTAX
                 + " | KEEPTTL]",
             -4,
-            new KeyPositions.Counted(1, 2),
+            new KeyPositions.Numkeys(1, 2),
             "Stores several strings with one expiry, if all their keys meet the condition.",
             ConditionalWrites::msetex,
             WRITE,

@@ -23,7 +23,7 @@ final class SetOptions {
 
   enum Expiry {
     /** No expiry option was given. */
-    UNNAMED,
+    UNSPECIFIED,
     KEEPTTL,
     PERSIST,
     EX,
@@ -47,7 +47,7 @@ final class SetOptions {
   }
 
   Condition condition = Condition.ALWAYS;
-  Expiry expiry = Expiry.UNNAMED;
+  Expiry expiry = Expiry.UNSPECIFIED;
   boolean returnsOld;
 
   /** The argument of EX, PX, EXAT or PXAT, or null if none of them was given. */
@@ -134,7 +134,7 @@ final class SetOptions {
   }
 
   private void choose(Expiry chosen) {
-    if (expiry != Expiry.UNNAMED && expiry != chosen) {
+    if (expiry != Expiry.UNSPECIFIED && expiry != chosen) {
       throw Errors.syntax();
     }
     expiry = chosen;

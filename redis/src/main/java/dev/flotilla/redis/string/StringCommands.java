@@ -7,8 +7,8 @@ import static dev.flotilla.redis.command.CommandFlag.PLAIN_GET;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.READS_STRINGS;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
-import static dev.flotilla.redis.command.CommandTrait.alwaysNotifies;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
+import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -36,7 +36,8 @@ import java.util.List;
 public final class StringCommands {
   static final String EXPIRY_SYNTAX =
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
-  private static final KeyPositions KEY_VALUE_PAIRS = new KeyPositions.Range(1, -1, 2);
+  private static final KeyPositions KEY_VALUE_PAIRS =
+      new KeyPositions.Range(/* first= */ 1, /* last= */ -1, /* step= */ 2);
 
   private StringCommands() {}
 
@@ -215,7 +216,7 @@ public final class StringCommands {
             "Appends to a string.",
             StringCommands::append,
             WRITE,
-            alwaysNotifies(KeyEvent.APPEND),
+            notifiesEvenIfUnchanged(KeyEvent.APPEND),
             DENYOOM,
             FAST,
             READS_STRINGS)

@@ -34,7 +34,8 @@ record FloatLiteral(boolean negative, boolean infinite, boolean hex, String digi
     int at = negative || text.charAt(0) == '+' ? 1 : 0;
     String unsigned = text.substring(at);
     if (unsigned.equalsIgnoreCase("inf") || unsigned.equalsIgnoreCase("infinity")) {
-      return new FloatLiteral(negative, true, false, "", 0);
+      return new FloatLiteral(
+          negative, /* infinite= */ true, /* hex= */ false, "", /* exponent= */ 0);
     }
     boolean hex = text.regionMatches(true, at, "0x", 0, 2);
     StringBuilder digits = new StringBuilder();

@@ -27,7 +27,7 @@ final class ExpiringFields {
   private final Tree byDeadline;
 
   /** The offset that restores from backups have added to all stored deadlines. */
-  private final long shift;
+  private final long restoreShiftMillis;
 
   private long watermark;
   private long expiredCount;
@@ -40,7 +40,7 @@ final class ExpiringFields {
     // tree is stored inline in the key's value.
     byName = new Tree(store, 1, store.sizes.hashRootBytes() / 2);
     byDeadline = new Tree(store, 2);
-    shift = header.shift();
+    restoreShiftMillis = header.shift();
     watermark = header.watermark();
     expiredCount = header.expiredFields();
   }
@@ -126,7 +126,7 @@ final class ExpiringFields {
   void removeExpired(int count) {
     long bytesLeft = (long) count * store.sizes.pageBytes();
     long removed = 0;
-    for (Deadline due : deadlines().boundedRange(0, Math.min(count, expiredCount))) {
+    for (Deadline due : deadlines().sizeLimitedRange(0, Math.min(count, expiredCount))) {
       TreePath path = byName.find(due.name.toByteArray());
       bytesLeft -= path.leafBytes();
       byName.remove(path);
@@ -137,10 +137,10 @@ final class ExpiringFields {
     }
     byDeadline.removeRange(0, removed);
     expiredCount -= removed;
-    if (store.incomplete() && count < REMOVAL_READ_AHEAD && bytesLeft >= 0) {
+    if (store.hasMissingPages() && count < REMOVAL_READ_AHEAD && bytesLeft >= 0) {
       var _ =
           lookUp(
-              deadlines().boundedRange(0, Math.min(REMOVAL_READ_AHEAD, expiredCount)),
+              deadlines().sizeLimitedRange(0, Math.min(REMOVAL_READ_AHEAD, expiredCount)),
               (long) REMOVAL_READ_AHEAD * store.sizes.pageBytes());
     }
   }
@@ -162,9 +162,10 @@ final class ExpiringFields {
   }
 
   /** Returns a prefix of {@link #range} that is limited in bytes. */
-  List<HashField> boundedRange(long from, long to) {
+  List<HashField> sizeLimitedRange(long from, long to) {
     return lookUp(
-        deadlines().boundedRange(expiredCount + from, expiredCount + to), TreeReader.SLICE_BYTES);
+        deadlines().sizeLimitedRange(expiredCount + from, expiredCount + to),
+        TreeReader.SLICE_BYTES);
   }
 
   List<HashField> at(long rank) {
@@ -189,7 +190,7 @@ final class ExpiringFields {
       leafBytes += path.leafBytes();
       if (path.found) {
         bytes += path.leaf().entryBytes(path.index());
-        store.limits.requireElements(found.size() + 1L, bytes);
+        store.limits.checkElementLimits(found.size() + 1L, bytes);
         found.add(field(path.leaf(), path.index()));
       }
     }
@@ -207,7 +208,12 @@ final class ExpiringFields {
     }
     long emptyAt = hasPersistentFields ? 0 : deadlineAt(byDeadline.size() - 1);
     return new FieldExpiry(
-        0, emptyAt, size() == 0 ? 0 : deadlineAt(expiredCount), watermark, shift, expiredCount);
+        0,
+        emptyAt,
+        size() == 0 ? 0 : deadlineAt(expiredCount),
+        watermark,
+        restoreShiftMillis,
+        expiredCount);
   }
 
   private long deadlineAt(long rank) {
@@ -228,21 +234,21 @@ final class ExpiringFields {
     return new HashField(
         leaf.key(index),
         value.substring(0, value.size() - Long.BYTES),
-        decodeDeadline(leaf.valueNumber(index)));
+        decodeDeadline(leaf.trailingLongOfValue(index)));
   }
 
   private Deadline deadline(Page leaf, int index) {
     return new Deadline(
-        decodeDeadline(leaf.keyNumber(index, 0, Long.BYTES)), leaf.keyFrom(index, Long.BYTES));
+        decodeDeadline(leaf.numberInKey(index, 0, Long.BYTES)), leaf.keyFrom(index, Long.BYTES));
   }
 
   private long decodeDeadline(long stored) {
-    return (stored ^ Long.MIN_VALUE) + shift;
+    return (stored ^ Long.MIN_VALUE) + restoreShiftMillis;
   }
 
   private byte[] key(long atMillis, ByteString name) {
     byte[] key = new byte[Long.BYTES + name.size()];
-    PageBytes.putFixed(key, 0, Long.BYTES, (atMillis - shift) ^ Long.MIN_VALUE);
+    PageBytes.putFixed(key, 0, Long.BYTES, (atMillis - restoreShiftMillis) ^ Long.MIN_VALUE);
     name.copyTo(key, Long.BYTES);
     return key;
   }

@@ -42,7 +42,7 @@ public final class GroupConsumers {
   }
 
   public long count() {
-    return trees.consumers.startOf(group + 1) - trees.consumers.startOf(group);
+    return trees.consumers.firstRankOf(group + 1) - trees.consumers.firstRankOf(group);
   }
 
   public @Nullable Consumer find(ByteString name) {
@@ -62,9 +62,9 @@ public final class GroupConsumers {
   public List<Consumer> after(@Nullable ByteString name, long count) {
     long from =
         name == null
-            ? trees.consumers.startOf(group)
+            ? trees.consumers.firstRankOf(group)
             : trees.consumers.countBelow(key(name.toByteArray(), group), true);
-    return trees.consumers.range(from, trees.consumers.startOf(group + 1), count);
+    return trees.consumers.range(from, trees.consumers.firstRankOf(group + 1), count);
   }
 
   /**
@@ -76,8 +76,8 @@ public final class GroupConsumers {
         number,
         _ -> {
           ByteString name = trees.consumerNames.get(key(group, number));
-          if (name == null && !trees.store.incomplete()) {
-            throw CommandError.unreadable();
+          if (name == null && !trees.store.hasMissingPages()) {
+            throw CommandError.unreadableData();
           }
           return name == null ? ByteString.EMPTY : name;
         });
@@ -114,7 +114,7 @@ public final class GroupConsumers {
     ByteBuffer value = leaf.value(index).asReadOnlyByteBuffer();
     return new Consumer(
         leaf.keyFrom(index, KeyedTree.NUMBER_BYTES),
-        StreamGroups.number(value),
+        StreamGroups.readGroupOrConsumerNumber(value),
         value.getLong(),
         value.getLong());
   }

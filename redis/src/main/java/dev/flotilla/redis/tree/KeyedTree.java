@@ -65,14 +65,14 @@ final class KeyedTree<T> {
   }
 
   /** Returns the rank of the first key that begins with these numbers or with greater ones. */
-  long startOf(long... numbers) {
+  long firstRankOf(long... numbers) {
     return countBelow(key(numbers), false);
   }
 
   /** Returns at most {@code count} of the elements between two ranks. */
   List<T> range(long from, long to, long count) {
     // If a page was not loaded, the ranks are only estimates, and the command will be rerun.
-    return tree.store.incomplete()
+    return tree.store.hasMissingPages()
         ? List.of()
         : new TreeReader<>(tree, entries)
             .range(from, from + Math.min(count, to - from), PagePrefetch.RANGE);
@@ -83,9 +83,9 @@ final class KeyedTree<T> {
    * removed.
    */
   long removeFirst(long number, long count) {
-    long from = startOf(number);
-    long removed = Math.min(count, startOf(number + 1) - from);
-    if (!tree.store.incomplete()) {
+    long from = firstRankOf(number);
+    long removed = Math.min(count, firstRankOf(number + 1) - from);
+    if (!tree.store.hasMissingPages()) {
       tree.removeRange(from, from + removed);
     }
     return removed;

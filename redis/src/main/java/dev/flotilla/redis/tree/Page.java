@@ -64,7 +64,7 @@ final class Page {
 
   private static Page ofEntries(TreeSchema schema, int height, ByteString entries, byte[] buffer) {
     if (height < 0 || height > MAX_HEIGHT) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     int length = entries.size();
     boolean fits = height == 0 && length < buffer.length;
@@ -74,7 +74,7 @@ final class Page {
       int keyEnd = PageBytes.fieldEnd(page.data, at, length);
       int end = PageBytes.fieldEnd(page.data, keyEnd, length);
       if (end < 0 || !page.isValidEntry(schema, at, keyEnd, end)) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
       at = end;
       page.reserveEntry();
@@ -99,7 +99,7 @@ final class Page {
    */
   static Page ofPart(TreeSchema schema, long number, long stamp, ByteString part, byte[] buffer) {
     if (part.size() <= HEADER_BYTES || part.byteAt(0) != PageBytes.FORMAT) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     Page page =
         ofEntries(schema, part.byteAt(HEADER_BYTES - 1), part.substring(HEADER_BYTES), buffer);
@@ -189,7 +189,7 @@ final class Page {
     return ByteString.copyFrom(data, start, keyEnd(index) - start);
   }
 
-  long keyNumber(int index, int offset, int width) {
+  long numberInKey(int index, int offset, int width) {
     return PageBytes.getFixed(data, keyStart(index) + offset, width);
   }
 
@@ -235,7 +235,7 @@ final class Page {
         && Arrays.equals(data, end - valueLength(index), end, value, 0, value.length);
   }
 
-  long valueNumber(int index) {
+  long trailingLongOfValue(int index) {
     return field(index, Long.BYTES, 0);
   }
 

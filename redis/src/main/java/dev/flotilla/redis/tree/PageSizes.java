@@ -12,5 +12,6 @@ package dev.flotilla.redis.tree;
  *     must be read with the value that it was written with
  */
 record PageSizes(int pageBytes, int hashRootBytes, int separatorBytes) {
-  static final PageSizes STANDARD = new PageSizes(2048, 8192, 128);
+  static final PageSizes STANDARD =
+      new PageSizes(/* pageBytes= */ 2048, /* hashRootBytes= */ 8192, /* separatorBytes= */ 128);
 }

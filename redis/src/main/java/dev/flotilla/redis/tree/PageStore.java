@@ -46,12 +46,12 @@ final class PageStore {
    */
   private static final long MAX_TOUCHED_BYTES_IF_LARGE = 64L << 30;
 
-  private static final int MIN_CHARGED_BYTES = 512;
+  private static final int MIN_TOUCHED_BYTES_PER_PAGE = 512;
 
   /** The estimated object overhead and spare capacity of a decoded page. */
   private static final int PAGE_OVERHEAD_BYTES = 400;
 
-  private static final int REMOVAL_BYTES = 32;
+  private static final int REMOVED_PAGE_HEAP_BYTES = 32;
 
   final KeyType type;
   final PageSizes sizes;
@@ -99,7 +99,7 @@ final class PageStore {
     return changed;
   }
 
-  boolean incomplete() {
+  boolean hasMissingPages() {
     return incomplete;
   }
 
@@ -125,7 +125,7 @@ final class PageStore {
   @Nullable Page child(TreeSchema schema, Page parent, int index) {
     Page child = peek(schema, parent, index, PageBytes.EMPTY);
     if (child != null && workingSet.put(child.number, child) == null) {
-      limits.requirePages(heapBytes(child));
+      limits.chargePageMemory(heapBytes(child));
     }
     return child;
   }
@@ -152,7 +152,7 @@ final class PageStore {
     if (child.height != parent.height - 1
         || child.elements() != parent.childElements(index)
         || child.leafBytes() != parent.childBytes(index)) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     return child;
   }
@@ -175,7 +175,7 @@ final class PageStore {
   }
 
   private void charge(int pageBytes) {
-    touchedBytes += Math.max(pageBytes, MIN_CHARGED_BYTES);
+    touchedBytes += Math.max(pageBytes, MIN_TOUCHED_BYTES_PER_PAGE);
     if (touchedBytes > MAX_TOUCHED_BYTES_IF_LARGE) {
       throw new LimitExceeded(
           RedisLimit.TIME,
@@ -197,7 +197,7 @@ final class PageStore {
 
   /** Adds a new page, and allocates its part number. */
   void add(Page page) {
-    limits.requirePages(PAGE_OVERHEAD_BYTES);
+    limits.chargePageMemory(PAGE_OVERHEAD_BYTES);
     page.number = root.partNumbers.allocate();
     workingSet.put(page.number, page);
     markChanged(page);
@@ -217,7 +217,7 @@ final class PageStore {
   void remove(long number) {
     charge(0);
     Page page = workingSet.remove(number);
-    limits.requirePages(page == null ? REMOVAL_BYTES : -heapBytes(page));
+    limits.chargePageMemory(page == null ? REMOVED_PAGE_HEAP_BYTES : -heapBytes(page));
     if (page == null || !page.stored.isEmpty()) {
       removed.add(number);
     }
@@ -268,7 +268,7 @@ final class PageStore {
       Page page = pages.next();
       if (limits.isLarge()) {
         pages.remove(); // avoids having every page in memory twice
-        limits.requirePages(-heapBytes(page));
+        limits.chargePageMemory(-heapBytes(page));
       }
       if (page.changed) {
         ByteString part = page.toPart();

@@ -58,7 +58,7 @@ final class PartNumbers {
 
   void release(long number) {
     if (isFree(number)) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     Map.Entry<Long, Long> below = ranges.lowerEntry(number);
     long first = below != null && below.getValue() == number ? below.getKey() : number;
@@ -88,13 +88,13 @@ final class PartNumbers {
     lastAllocated = Math.clamp(in.readUInt64(), 0, MAX_NUMBER);
     int count = in.readUInt32();
     if (next < 1 || next > MAX_NUMBER || count < 0 || count > MAX_STORED_RANGES) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     for (int i = 0; i < count; i++) {
       long first = in.readUInt64();
       long end = first + in.readUInt64();
       if (first < 1 || end <= first || end >= next) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
       ranges.put(first, end);
     }

@@ -32,12 +32,12 @@ public final class PendingEntries {
   }
 
   public long count() {
-    return trees.pending.startOf(group + 1) - trees.pending.startOf(group);
+    return trees.pending.firstRankOf(group + 1) - trees.pending.firstRankOf(group);
   }
 
   public long countOf(Consumer consumer) {
-    return trees.pendingByConsumer.startOf(group, consumer.number() + 1)
-        - trees.pendingByConsumer.startOf(group, consumer.number());
+    return trees.pendingByConsumer.firstRankOf(group, consumer.number() + 1)
+        - trees.pendingByConsumer.firstRankOf(group, consumer.number());
   }
 
   public @Nullable Pending get(Id id) {
@@ -46,8 +46,8 @@ public final class PendingEntries {
 
   /** Returns the greatest pending ID, or null if there is none. */
   public @Nullable Id last() {
-    long end = trees.pending.startOf(group + 1);
-    long from = Math.max(trees.pending.startOf(group), end - 1);
+    long end = trees.pending.firstRankOf(group + 1);
+    long from = Math.max(trees.pending.firstRankOf(group), end - 1);
     return trees.pending.range(from, end, 1).stream().map(Pending::id).findFirst().orElse(null);
   }
 
@@ -68,8 +68,8 @@ public final class PendingEntries {
       Pending entry = get(id);
       if (entry != null) {
         found.add(entry);
-      } else if (!trees.store.incomplete()) {
-        throw CommandError.unreadable();
+      } else if (!trees.store.hasMissingPages()) {
+        throw CommandError.unreadableData();
       }
     }
     return found;

@@ -26,7 +26,7 @@ public final class RandomSampling {
       return new long[0];
     }
     long sampleSize = count < 0 ? -Math.max(count, -Long.MAX_VALUE) : Math.min(count, size);
-    limits.requireElements(sampleSize, 0);
+    limits.checkElementLimits(sampleSize, 0);
     long[] ranks = new long[(int) sampleSize];
     // A partial Fisher-Yates shuffle, which stores only the displaced ranks.
     Map<Long, Long> moved = new HashMap<>();

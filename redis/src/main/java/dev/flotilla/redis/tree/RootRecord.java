@@ -50,7 +50,7 @@ final class RootRecord {
   @Nullable FieldExpiry fieldExpiry;
 
   /** The last number assigned to a consumer group or a consumer. */
-  private long lastNumber;
+  private long lastGroupOrConsumerNumber;
 
   RootRecord(KeyType type) {
     this.type = type;
@@ -62,7 +62,7 @@ final class RootRecord {
     RootRecord root = new RootRecord(type);
     CodedInputStream in = value.newCodedInput();
     in.enableAliasing(true);
-    root.fieldExpiry = FieldExpiry.of(type.stored(), value);
+    root.fieldExpiry = FieldExpiry.of(type.storedType(), value);
     try {
       if (root.fieldExpiry != null) {
         in.skipRawBytes(FieldExpiry.BYTES);
@@ -70,39 +70,41 @@ final class RootRecord {
       if (in.readRawByte() != PageBytes.FORMAT) {
         throw value.equals(IMPORT_PLACEHOLDER)
             ? new CommandError("LOADING the key is being imported")
-            : CommandError.unreadable();
+            : CommandError.unreadableData();
       }
       root.header = in.readBytes();
       byte[] seed = in.readByteArray();
       if (!isEmptyOrSize(type.headerBytes(), root.header.size())
           || !isEmptyOrSize(Long.BYTES, seed.length)) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
       root.seed = PageBytes.getFixed(seed, 0, seed.length);
       root.partNumbers.readFrom(in);
       root.readRootPages(in, 0);
       if (!in.isAtEnd() || root.fieldExpiry != null) {
-        root.lastNumber = in.readUInt64();
+        root.lastGroupOrConsumerNumber = in.readUInt64();
         root.addAuxiliaryTrees();
         root.readRootPages(in, type.trees().size());
         if (!root.hasAuxiliaryTrees() || !root.auxiliaryTreesAreValid()) {
-          throw CommandError.unreadable();
+          throw CommandError.unreadableData();
         }
       }
       if (!in.isAtEnd()) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
     } catch (IOException truncated) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     return root;
   }
 
   private boolean auxiliaryTreesAreValid() {
     if (fieldExpiry == null) {
-      return type.hasHeader() && lastNumber >= 1 && lastNumber <= MAX_NUMBER;
+      return type.hasHeader()
+          && lastGroupOrConsumerNumber >= 1
+          && lastGroupOrConsumerNumber <= MAX_NUMBER;
     }
-    return lastNumber == 0
+    return lastGroupOrConsumerNumber == 0
         && rootPages[1].elements() == rootPages[2].elements()
         && fieldExpiry.expiredFields() <= rootPages[1].elements();
   }
@@ -117,7 +119,7 @@ final class RootRecord {
     for (int i = first; i < rootPages.length; i++) {
       rootPages[i] = Page.ofEntries(type.tree(i), in.readRawByte(), in.readBytes());
       if (!rootPages[i].isLeaf() && rootPages[i].count() == 0) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
     }
   }
@@ -149,10 +151,10 @@ final class RootRecord {
 
   /** Allocates an unused number for a consumer group or a consumer. */
   long allocateNumber() {
-    if (lastNumber == MAX_NUMBER) {
-      throw CommandError.unreadable();
+    if (lastGroupOrConsumerNumber == MAX_NUMBER) {
+      throw CommandError.unreadableData();
     }
-    return ++lastNumber;
+    return ++lastGroupOrConsumerNumber;
   }
 
   private static boolean isEmptyOrSize(int bytes, int found) {
@@ -185,7 +187,7 @@ final class RootRecord {
       int count = hasAuxiliaryTrees() ? rootPages.length : first;
       for (int i = 0; i < count; i++) {
         if (i == first) {
-          out.writeUInt64NoTag(lastNumber);
+          out.writeUInt64NoTag(lastGroupOrConsumerNumber);
         }
         Page rootPage = rootPages[i];
         out.writeRawByte(rootPage.height);

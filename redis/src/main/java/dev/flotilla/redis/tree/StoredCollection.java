@@ -92,7 +92,7 @@ public abstract sealed class StoredCollection<T>
    */
   public static long storedBytes(Item item) {
     var _ = RootRecord.decode(item.knownType(), item.value()); // rejects an unknown format
-    return KeyBytes.ofCollection(item.type().stored(), item.value());
+    return KeyBytes.ofCollection(item.type().storedType(), item.value());
   }
 
   /** Returns the number of elements in a collection, using only its root. */
@@ -117,7 +117,7 @@ public abstract sealed class StoredCollection<T>
    * Returns whether two collections of the same type have the same hash order, so that a scan
    * cursor of one is valid for the other.
    */
-  public static boolean haveSameOrder(Item one, Item other) {
+  public static boolean haveSameHashOrder(Item one, Item other) {
     return RootRecord.decode(one.type(), one.value()).seed
         == RootRecord.decode(other.type(), other.value()).seed;
   }
@@ -149,8 +149,8 @@ public abstract sealed class StoredCollection<T>
    * command will be discarded and repeated. In that case, lookups may have found nothing, ranges
    * may be short, and changes may have been skipped.
    */
-  public final boolean incomplete() {
-    return store.incomplete();
+  public final boolean hasMissingPages() {
+    return store.hasMissingPages();
   }
 
   /**
@@ -166,8 +166,8 @@ public abstract sealed class StoredCollection<T>
    * Returns a prefix of {@link #range} that is limited to about 1 MiB, but has at least one element
    * unless the range is empty.
    */
-  public List<T> boundedRange(long from, long to) {
-    return reader.boundedRange(from, to);
+  public List<T> sizeLimitedRange(long from, long to) {
+    return reader.sizeLimitedRange(from, to);
   }
 
   public final List<T> all() {
@@ -223,10 +223,10 @@ public abstract sealed class StoredCollection<T>
     if (from >= to || !(keepsNothing || isRebuildCheaper(from, to))) {
       return false;
     }
-    List<T> kept = new ArrayList<>(reader.boundedRange(0, from));
-    kept.addAll(reader.boundedRange(to, size));
+    List<T> kept = new ArrayList<>(reader.sizeLimitedRange(0, from));
+    kept.addAll(reader.sizeLimitedRange(to, size));
     List<Runnable> reinserts = auxiliaryReinserts();
-    if (incomplete()) {
+    if (hasMissingPages()) {
       return true;
     }
     if (kept.size() < size - (to - from)) {

@@ -76,7 +76,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
       if (blocks.lastBlockEntries > 0) {
         blocks.start = rank - (rank - blocks.start) % blocks.lastBlockEntries;
       }
-    } while (blocks.lastBlockEntries > 0 && blocks.start < rank && !tree.store.incomplete());
+    } while (blocks.lastBlockEntries > 0 && blocks.start < rank && !tree.store.hasMissingPages());
     return blocks.start;
   }
 
@@ -185,7 +185,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
   private static int endOf(byte[] data, int offset, int limit) {
     int end = PageBytes.fieldEnd(data, offset, limit);
     if (end < 0) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     return end;
   }

@@ -36,15 +36,16 @@ public final class StreamGroups {
   /**
    * A consumer group.
    *
-   * @param number the identifier that prefixes the tree keys of the group's consumers and pending
-   *     entries
+   * @param readGroupOrConsumerNumber the identifier that prefixes the tree keys of the group's
+   *     consumers and pending entries
    * @param lastId the ID of the last entry delivered to the group
    * @param entriesRead how many of the entries ever added have an ID up to {@code lastId}, or
    *     {@link #UNKNOWN}
    */
-  public record Group(ByteString name, long number, Id lastId, long entriesRead) {
+  public record Group(
+      ByteString name, long readGroupOrConsumerNumber, Id lastId, long entriesRead) {
     public Group withPosition(Id id, long read) {
-      return new Group(name, number, id, read);
+      return new Group(name, readGroupOrConsumerNumber, id, read);
     }
   }
 
@@ -72,7 +73,8 @@ public final class StreamGroups {
             (leaf, index) -> TreeStream.id(leaf, index, 2 * KeyedTree.NUMBER_BYTES));
     destroyed =
         new KeyedTree<>(
-            new Tree(store, 6), (leaf, index) -> leaf.keyNumber(index, 0, KeyedTree.NUMBER_BYTES));
+            new Tree(store, 6),
+            (leaf, index) -> leaf.numberInKey(index, 0, KeyedTree.NUMBER_BYTES));
   }
 
   public long count() {
@@ -113,7 +115,8 @@ public final class StreamGroups {
   public void update(Group group) {
     ByteBuffer rest = ByteBuffer.allocate(3 * Long.BYTES);
     rest.put(TreeStream.key(group.lastId)).putLong(group.entriesRead);
-    groups.put(group.name.toByteArray(), KeyedTree.key(rest.array(), group.number));
+    groups.put(
+        group.name.toByteArray(), KeyedTree.key(rest.array(), group.readGroupOrConsumerNumber));
   }
 
   /**
@@ -122,8 +125,8 @@ public final class StreamGroups {
    */
   public void destroy(Group group) {
     groups.remove(group.name.toByteArray());
-    if (!removeContent(group.number, MAX_REMOVED_ON_DESTROY)) {
-      destroyed.put(KeyedTree.key(group.number), PageBytes.EMPTY);
+    if (!removeContent(group.readGroupOrConsumerNumber, MAX_REMOVED_ON_DESTROY)) {
+      destroyed.put(KeyedTree.key(group.readGroupOrConsumerNumber), PageBytes.EMPTY);
     }
   }
 
@@ -149,11 +152,11 @@ public final class StreamGroups {
   }
 
   public GroupConsumers consumers(Group group) {
-    return new GroupConsumers(this, group.number);
+    return new GroupConsumers(this, group.readGroupOrConsumerNumber);
   }
 
   public PendingEntries pending(Group group) {
-    return new PendingEntries(this, group.number);
+    return new PendingEntries(this, group.readGroupOrConsumerNumber);
   }
 
   long allocateNumber(ByteString name) {
@@ -167,10 +170,13 @@ public final class StreamGroups {
   private static Group decodeGroup(Page leaf, int index) {
     ByteBuffer value = leaf.value(index).asReadOnlyByteBuffer();
     return new Group(
-        leaf.key(index), number(value), new Id(value.getLong(), value.getLong()), value.getLong());
+        leaf.key(index),
+        readGroupOrConsumerNumber(value),
+        new Id(value.getLong(), value.getLong()),
+        value.getLong());
   }
 
-  static long number(ByteBuffer value) {
+  static long readGroupOrConsumerNumber(ByteBuffer value) {
     return (value.get() & 0xffL) << Integer.SIZE | Integer.toUnsignedLong(value.getInt());
   }
 }

@@ -118,7 +118,7 @@ final class Tree {
 
   void insert(TreePath path, byte[] key, ByteString value) {
     if (path.reachesLeaf()) {
-      store.limits.requirePages(ENTRY_OVERHEAD_BYTES + key.length + value.size());
+      store.limits.chargePageMemory(ENTRY_OVERHEAD_BYTES + key.length + value.size());
       path.leaf().insert(path.index(), key, value);
       propagateChange(path, growth(path));
     }

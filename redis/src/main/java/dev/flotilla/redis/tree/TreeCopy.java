@@ -41,11 +41,11 @@ public final class TreeCopy {
       if (hasPages && source.copyLazily(from, item, target, to)) {
         return true;
       }
-      store.limits.requireWritable(bytes);
+      store.limits.checkWriteSize(bytes);
       for (int treeIndex = 0; treeIndex < store.root.rootPages.length; treeIndex++) {
         collect(new Tree(store, treeIndex), store.root.rootPages[treeIndex], pages);
       }
-      if (store.incomplete()) {
+      if (store.hasMissingPages()) {
         return false;
       }
     }
@@ -69,11 +69,11 @@ public final class TreeCopy {
     for (Page rootPage : store.root.rootPages) {
       bytes += rootPage.leafBytes();
     }
-    store.limits.requireElements(store.root.elements(), bytes);
+    store.limits.checkElementLimits(store.root.elements(), bytes);
     for (int treeIndex = 0; treeIndex < store.root.rootPages.length; treeIndex++) {
       collect(new Tree(store, treeIndex), store.root.rootPages[treeIndex], new ArrayList<>());
     }
-    return !store.incomplete();
+    return !store.hasMissingPages();
   }
 
   private static void collect(Tree tree, Page parent, List<Page> pages) {

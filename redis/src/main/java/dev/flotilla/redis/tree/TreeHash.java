@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  * tree. While a tree fits in its root page, its fields keep their insertion order. Pages are loaded
  * on demand: a command that needs an unloaded page is rerun once the page has been fetched.
  *
- * <p>This class reads no clock. Commands open a hash through {@link LiveHashes}, which expires the
- * fields that are due.
+ * <p>This class reads no clock. Commands open a hash through {@link LazyFieldExpiry}, which expires
+ * the fields that are due.
  */
 public final class TreeHash extends StoredCollection<HashField> {
   /** The fields that have a deadline, or null until there is one. */
@@ -63,7 +63,8 @@ public final class TreeHash extends StoredCollection<HashField> {
   /**
    * Stores a field.
    *
-   * @param expiresAtMillis a time after {@link LiveHashes#now}, or 0 if the field does not expire
+   * @param expiresAtMillis a time after {@link LazyFieldExpiry#now}, or 0 if the field does not
+   *     expire
    */
   public void put(ByteString name, ByteString value, long expiresAtMillis) {
     if (expiresAtMillis == 0) {
@@ -122,20 +123,21 @@ public final class TreeHash extends StoredCollection<HashField> {
                 ? expiring.all()
                 : expiring.range(Math.min(from, expiringCount), Math.min(to, expiringCount)));
     fields.addAll(super.range(Math.max(0, from - expiringCount), to - expiringCount));
-    store.limits.requireElements(fields.size(), fields.stream().mapToLong(TreeHash::bytesOf).sum());
+    store.limits.checkElementLimits(
+        fields.size(), fields.stream().mapToLong(TreeHash::bytesOf).sum());
     return fields;
   }
 
   @Override
-  public List<HashField> boundedRange(long from, long to) {
+  public List<HashField> sizeLimitedRange(long from, long to) {
     long expiringCount = expiring == null ? 0 : expiring.size();
     if (expiring == null || from >= expiringCount) {
-      return super.boundedRange(from - expiringCount, to - expiringCount);
+      return super.sizeLimitedRange(from - expiringCount, to - expiringCount);
     }
     List<HashField> fields =
-        new ArrayList<>(expiring.boundedRange(from, Math.min(to, expiringCount)));
+        new ArrayList<>(expiring.sizeLimitedRange(from, Math.min(to, expiringCount)));
     if (to > expiringCount && fields.size() == expiringCount - from) {
-      fields.addAll(super.boundedRange(0, to - expiringCount));
+      fields.addAll(super.sizeLimitedRange(0, to - expiringCount));
     }
     return fields;
   }
@@ -152,7 +154,7 @@ public final class TreeHash extends StoredCollection<HashField> {
       for (HashField field :
           rank < expiringCount ? expiring.at(rank) : super.at(new long[] {rank - expiringCount})) {
         bytes += bytesOf(field);
-        store.limits.requireElements(ranks.length, bytes);
+        store.limits.checkElementLimits(ranks.length, bytes);
         fields.add(field);
       }
     }
@@ -198,9 +200,9 @@ public final class TreeHash extends StoredCollection<HashField> {
    *     result is true, and the command is rerun
    */
   boolean rebuild() {
-    List<HashField> live = boundedRange(0, size());
-    if (incomplete() || live.size() < size()) {
-      return incomplete();
+    List<HashField> live = sizeLimitedRange(0, size());
+    if (hasMissingPages() || live.size() < size()) {
+      return hasMissingPages();
     }
     store.clear();
     expiring = null;

@@ -73,7 +73,7 @@ final class TreePath {
   long nextHash() {
     for (int height = Math.max(1, lowestHeight); height < pages.length; height++) {
       if (indexes[height] + 1 < pages[height].count()) {
-        return pages[height].keyNumber(indexes[height] + 1, 0, PageStore.HASH_BYTES);
+        return pages[height].numberInKey(indexes[height] + 1, 0, PageStore.HASH_BYTES);
       }
     }
     return 0;

@@ -31,13 +31,13 @@ final class TreeReader<T> {
         tree.bytes() > JobLimits.ORDINARY_ELEMENT_BYTES || tree.store.limits.isLarge()
             ? bytesWithin(tree.root(), from, end)
             : 0;
-    if (tree.store.incomplete()
+    if (tree.store.hasMissingPages()
         && (end - from > JobLimits.ORDINARY_ELEMENTS || bytes > JobLimits.ORDINARY_ELEMENT_BYTES)) {
       // A page was not loaded, so the ranks may be estimates and must not trigger a limit error.
       // The command will be rerun.
       return List.of();
     }
-    tree.store.limits.requireElements(end - from, bytes);
+    tree.store.limits.checkElementLimits(end - from, bytes);
     List<T> items = new ArrayList<>((int) (end - from));
     new TreeWalk(tree, from, end, (_, leaf, index) -> items.add(reader.read(leaf, index)))
         .visitAll(prefetch);
@@ -45,7 +45,7 @@ final class TreeReader<T> {
   }
 
   /** Returns a prefix of {@link #range} that is limited to about {@link #SLICE_BYTES}. */
-  List<T> boundedRange(long from, long to) {
+  List<T> sizeLimitedRange(long from, long to) {
     List<T> items = new ArrayList<>();
     new TreeWalk(tree, from, to, (_, leaf, index) -> items.add(reader.read(leaf, index)))
         .visitUpTo(SLICE_BYTES);
@@ -59,7 +59,7 @@ final class TreeReader<T> {
       TreePath path = tree.at(rank, PagePrefetch.NONE);
       if (path.found) {
         bytes += path.leaf().entryBytes(path.index());
-        tree.store.limits.requireElements(ranks.length, bytes);
+        tree.store.limits.checkElementLimits(ranks.length, bytes);
         items.add(reader.read(path.leaf(), path.index()));
       }
     }
@@ -103,7 +103,7 @@ final class TreeReader<T> {
     new TreeWalk(tree, from, from + Math.min(count, tree.size()), wholeLeaves)
         .visitUpTo(SLICE_BYTES);
     return new Slice<>(
-        store.incomplete() ? 0 : tree.at(last[0], PagePrefetch.NONE).nextHash(), items);
+        store.hasMissingPages() ? 0 : tree.at(last[0], PagePrefetch.NONE).nextHash(), items);
   }
 
   /**

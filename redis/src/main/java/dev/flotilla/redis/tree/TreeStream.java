@@ -54,10 +54,10 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
       try {
         fields = PackedStrings.unpack(payload);
       } catch (IllegalArgumentException malformed) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
       if (fields.isEmpty() || fields.size() % 2 != 0) {
-        throw CommandError.unreadable();
+        throw CommandError.unreadableData();
       }
       return fields;
     }
@@ -65,10 +65,10 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   private @Nullable StreamGroups groups;
 
-  /** The page number of the leaf that was last added to {@link #lookedUpBytes}. */
+  /** The page number of the leaf that was last added to {@link #requestedLeafBytes}. */
   private long lastLeaf;
 
-  private long lookedUpBytes;
+  private long requestedLeafBytes;
 
   TreeStream(PageStore store) {
     super(new Tree(store, 0), TreeStream::item);
@@ -105,7 +105,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
    * Saves any changes, and in the same write removes some of the leftover data of destroyed
    * consumer groups.
    */
-  public void purgeAndSave() {
+  public void purgeDestroyedGroupsAndSave() {
     if (store.hasChanged() && store.root.hasAuxiliaryTrees()) {
       groups().purgeDestroyed();
     }
@@ -117,7 +117,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     Page parent = path.pages.length > 1 ? path.pages[1] : null;
     if (parent != null && parent.childNumber(path.indexes[1]) != lastLeaf) {
       lastLeaf = parent.childNumber(path.indexes[1]);
-      lookedUpBytes += parent.childBytes(path.indexes[1]);
+      requestedLeafBytes += parent.childBytes(path.indexes[1]);
     }
     return path.read(TreeStream::item);
   }
@@ -126,8 +126,8 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
    * Returns the total size of the leaves that {@link #get} has requested, whether or not they are
    * loaded yet, so that a command can stop before it requests too much.
    */
-  public long lookedUpBytes() {
-    return lookedUpBytes;
+  public long requestedLeafBytes() {
+    return requestedLeafBytes;
   }
 
   /**
@@ -137,7 +137,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   public List<Item> after(Id id, int count, long maxBytes) {
     long from = countBelow(id, true);
     List<Item> items = new ArrayList<>();
-    if (!incomplete()) {
+    if (!hasMissingPages()) {
       new TreeWalk(tree, from, from + count, (_, leaf, index) -> items.add(item(leaf, index)))
           .visitUpTo(maxBytes, PagePrefetch.RANGE);
     }
@@ -190,7 +190,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   /** Decodes the ID at the given offset of a leaf entry's key. */
   static Id id(Page leaf, int index, int offset) {
     return new Id(
-        leaf.keyNumber(index, offset, Long.BYTES),
-        leaf.keyNumber(index, offset + Long.BYTES, Long.BYTES));
+        leaf.numberInKey(index, offset, Long.BYTES),
+        leaf.numberInKey(index, offset + Long.BYTES, Long.BYTES));
   }
 }

@@ -124,19 +124,19 @@ final class TreeWalk {
                       (double) maxBytes,
                       (double) tree.bytes() * (Math.min(to, tree.size()) - from) / tree.size())
                   > MIN_STREAMED_BYTES;
-      if (streaming && tree.store.incomplete()) {
+      if (streaming && tree.store.hasMissingPages()) {
         return; // the ranks may be estimates, and the command will be rerun
       }
       walk(tree.root(), 0);
     }
   }
 
-  private boolean walk(Page page, long base) {
+  private boolean walk(Page page, long firstRank) {
     if (page.isLeaf()) {
       scannedBytes += page.length();
-      return hitUnloadedPage || visit(page, base);
+      return hitUnloadedPage || visit(page, firstRank);
     }
-    long edge = backwards ? base + page.elements() : base;
+    long edge = backwards ? firstRank + page.elements() : firstRank;
     for (int i = 0; i < page.count(); i++) {
       int index = backwards ? page.count() - 1 - i : i;
       long elements = page.childElements(index);
@@ -219,12 +219,12 @@ final class TreeWalk {
     }
   }
 
-  private boolean visit(Page leaf, long base) {
-    int first = (int) Math.max(0, from - base);
-    int end = (int) Math.min(leaf.count(), to - base);
+  private boolean visit(Page leaf, long firstRank) {
+    int first = (int) Math.max(0, from - firstRank);
+    int end = (int) Math.min(leaf.count(), to - firstRank);
     for (int i = first; i < end; i++) {
       int index = backwards ? end - 1 - (i - first) : i;
-      if (!visitor.visit(base + index, leaf, index)) {
+      if (!visitor.visit(firstRank + index, leaf, index)) {
         return false;
       }
     }

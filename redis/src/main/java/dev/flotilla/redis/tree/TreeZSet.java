@@ -136,11 +136,11 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   }
 
   private void removeFromBothTrees(long from, long to, List<Scored> range) {
-    boolean missed = false;
+    boolean neededUnloadedPage = false;
     for (Scored scored : range) {
-      missed |= !members.remove(members.find(scored.member().toByteArray()));
+      neededUnloadedPage |= !members.remove(members.find(scored.member().toByteArray()));
     }
-    if (missed) {
+    if (neededUnloadedPage) {
       readAheadOfPop(from, to);
     }
     tree.removeRange(from, to);
@@ -153,9 +153,9 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   private void readAheadOfPop(long from, long to) {
     List<Scored> next = List.of();
     if (from == 0) {
-      next = reader.boundedRange(to, to + POP_READ_AHEAD);
+      next = reader.sizeLimitedRange(to, to + POP_READ_AHEAD);
     } else if (to == size()) {
-      next = reader.boundedRange(Math.max(0, from - POP_READ_AHEAD), from);
+      next = reader.sizeLimitedRange(Math.max(0, from - POP_READ_AHEAD), from);
     }
     for (Scored scored : next) {
       members.find(scored.member().toByteArray());
@@ -175,15 +175,15 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   }
 
   private static double storedScore(Page leaf, int index) {
-    return scoreOf(leaf.valueNumber(index));
+    return scoreOf(leaf.trailingLongOfValue(index));
   }
 
   private static Scored scored(Page leaf, int index) {
-    long sortable = leaf.keyNumber(index, 0, Long.BYTES);
+    long sortable = leaf.numberInKey(index, 0, Long.BYTES);
     double score = scoreOf(sortable < 0 ? sortable ^ Long.MIN_VALUE : ~sortable);
     boolean isNegativeZero = leaf.valueLength(index) > 0;
     if (isNegativeZero && (score != 0 || !leaf.value(index).equals(NEGATIVE_ZERO))) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     return new Scored(leaf.keyFrom(index, Long.BYTES), isNegativeZero ? -0.0 : score);
   }
@@ -191,7 +191,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   private static double scoreOf(long bits) {
     double score = Double.longBitsToDouble(bits);
     if (Double.isNaN(score)) {
-      throw CommandError.unreadable();
+      throw CommandError.unreadableData();
     }
     return score;
   }

@@ -40,7 +40,7 @@ public interface CommandContext extends KeyView {
    * prefix {@code redis/}. Access needs no permissions, and the commit validates only the keys that
    * were read and then written.
    */
-  KeyView internal();
+  KeyView internalKeys();
 
   /**
    * Returns a generator that yields the same numbers in each run of a command, so that a rerun
@@ -93,7 +93,7 @@ public interface CommandContext extends KeyView {
   void requireLevel(int level, String subject);
 
   /** Returns the Redis version that is reported to clients. */
-  RedisRelease release();
+  RedisRelease redisRelease();
 
   /**
    * Runs a command on behalf of a script. A SELECT stays in effect until the script ends. Errors
@@ -113,7 +113,7 @@ public interface CommandContext extends KeyView {
   @Nullable Boolean permits(List<ByteString> arguments);
 
   /**
-   * Checks the write permission for an {@linkplain #internal internal} key, for a command whose
+   * Checks the write permission for an {@linkplain #internalKeys internal} key, for a command whose
    * change to it affects all clients.
    *
    * @throws CommandError {@code NOPERM} unless the client may write that key
@@ -121,7 +121,7 @@ public interface CommandContext extends KeyView {
   void requireInternalWrite(ByteString key);
 
   /**
-   * Checks the read permission for an {@linkplain #internal internal} key, for a command that
+   * Checks the read permission for an {@linkplain #internalKeys internal} key, for a command that
    * reveals its content.
    */
   void requireInternalRead(ByteString key);
@@ -131,7 +131,7 @@ public interface CommandContext extends KeyView {
    *
    * @throws CommandError {@code NOPERM} if one of the client's roles is denied mass deletion
    */
-  void requireMassDeletion(String command);
+  void checkMassDeletionAllowed(String command);
 
   /** Records a flush in the audit log before this run commits. A discarded run logs nothing. */
   void auditMassDeletion(String operation);
@@ -156,14 +156,14 @@ public interface CommandContext extends KeyView {
    * equivalent number of bytes. An expensive command is thereby moved off the threads that short
    * commands share.
    */
-  void charge(long bytes);
+  void chargeWork(long bytes);
 
   /**
    * Returns whether the job runs on a thread for short jobs. A script that executes many
    * instructions or needs much memory must then throw {@link NeedsMoreTime}, to be restarted on a
    * thread for long jobs.
    */
-  boolean mustBeBrief();
+  boolean isOnShortTaskThread();
 
   /** Returns whether the command may block, which it may not in a MULTI or a script. */
   boolean mayBlock();
@@ -189,7 +189,7 @@ public interface CommandContext extends KeyView {
    * Blocks like {@link #block}, on behalf of a member of a consumer group. The members of one group
    * are served in order, and also run again when a key is deleted.
    */
-  Reply blockInGroup(
+  Reply blockInConsumerGroup(
       ByteString group,
       List<ByteString> keys,
       long timeoutMillis,

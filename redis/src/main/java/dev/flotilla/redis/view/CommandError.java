@@ -43,7 +43,7 @@ public final class CommandError extends RuntimeException {
   }
 
   /** Returns the error for stored data that this release cannot completely decode. */
-  public static CommandError unreadable() {
+  public static CommandError unreadableData() {
     return new CommandError("ERR the collection is damaged, or a later release has written it");
   }
 

@@ -29,7 +29,7 @@ public record Item(KeyType type, ByteString value, long expiresAtMillis) {
    * expiring fields.
    */
   public @Nullable FieldExpiry fieldExpiry() {
-    FieldExpiry fields = FieldExpiry.of(type.stored(), value);
+    FieldExpiry fields = FieldExpiry.of(type.storedType(), value);
     return fields == null ? null : fields.withKeyExpiry(expiresAtMillis);
   }
 

@@ -23,7 +23,7 @@ public interface JobLimits {
    * Checks the number and total size of the elements that the running command returns, combines or
    * sorts.
    */
-  default void requireElements(long elements, long bytes) {
+  default void checkElementLimits(long elements, long bytes) {
     if (elements > ORDINARY_ELEMENTS) {
       throw exceeded(
           "ERR the command exceeds the limit of 1000000 elements; use smaller ranges or a scan");
@@ -38,7 +38,7 @@ public interface JobLimits {
    * Checks the size of a collection that will be written in full, before the work of building it is
    * done.
    */
-  default void requireWritable(long bytes) {
+  default void checkWriteSize(long bytes) {
     if (bytes > TxnLimits.MAX_BYTES) {
       throw exceeded("ERR the collection exceeds the limit of 4.5 MiB that one command writes");
     }
@@ -47,7 +47,7 @@ public interface JobLimits {
   /**
    * Accounts for the B+tree pages that the running command copies. A negative size releases them.
    */
-  default void requirePages(long moreBytes) {}
+  default void chargePageMemory(long moreBytes) {}
 
   /**
    * Returns the memory that the running script may currently use, which changes as the script calls

@@ -99,7 +99,7 @@ public enum KeyType {
           new TreeSchema(Order.HASH, ANY, atLeast(Long.BYTES)),
           new TreeSchema(Order.KEY, atLeast(Long.BYTES), NONE));
 
-  private final ValueType stored;
+  private final ValueType storedType;
   private final String redisName;
   private final WaiterKind waiterKind;
   private final Elements elements;
@@ -109,22 +109,22 @@ public enum KeyType {
   private final List<TreeSchema> trees;
 
   KeyType(
-      ValueType stored,
+      ValueType storedType,
       WaiterKind waiterKind,
       Elements elements,
       int headerBytes,
       TreeSchema... trees) {
-    this.stored = stored;
-    this.redisName = ValueTypes.name(stored);
+    this.storedType = storedType;
+    this.redisName = ValueTypes.name(storedType);
     this.waiterKind = waiterKind;
     this.elements = elements;
     this.headerBytes = headerBytes;
     this.trees = List.of(trees);
   }
 
-  public static KeyType of(ValueType stored) {
+  public static KeyType of(ValueType storedType) {
     for (KeyType type : ALL) {
-      if (type.stored == stored) {
+      if (type.storedType == storedType) {
         return type;
       }
     }
@@ -148,8 +148,8 @@ public enum KeyType {
     return this;
   }
 
-  public ValueType stored() {
-    return stored;
+  public ValueType storedType() {
+    return storedType;
   }
 
   /** Returns the name that the TYPE command reports. */

@@ -167,7 +167,7 @@ public final class OnDemandWatch {
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition position) {
+    public void onChanges(List<Event> changes, WatchPosition position) {
       queued.incrementAndGet();
       onLoop(() -> {
         if (queued.getAndDecrement() == MAX_QUEUED) {
@@ -189,22 +189,22 @@ public final class OnDemandWatch {
     }
 
     @Override
-    public void reached(WatchPosition position) {
+    public void onProgress(WatchPosition position) {
       onLoop(OnDemandWatch.this::markLive);
     }
 
     @Override
-    public void lost(String reason) {
+    public void onChangesLost(String reason) {
       onLoop(OnDemandWatch.this::interrupt);
     }
 
     @Override
-    public void missed(WatchPosition position) {
+    public void onResumedAfterLoss(WatchPosition position) {
       onLoop(OnDemandWatch.this::markLive);
     }
 
     @Override
-    public void ended() {
+    public void onEnded() {
       onLoop(this::end);
     }
 

@@ -37,7 +37,7 @@ final class WaitQueue {
   final Set<WaitingGroup> groups = new LinkedHashSet<>();
 
   private int roundSize = INITIAL_ROUND_SIZE;
-  private int running;
+  private int runningWaiters;
   private boolean seenEmpty;
   private boolean changedInRound;
 
@@ -64,7 +64,7 @@ final class WaitQueue {
   void wake(long ticket) {
     changeTicket = ticket;
     changedInRound = true;
-    if (running == 0) {
+    if (runningWaiters == 0) {
       startRound();
     }
   }
@@ -73,7 +73,7 @@ final class WaitQueue {
     changedInRound = false;
     seenEmpty = false;
     for (Waiter waiter : oldest(isNonConsuming() ? Integer.MAX_VALUE : roundSize)) {
-      running++;
+      runningWaiters++;
       waiter.joinRound(this);
       if (waiter.runTicket < changeTicket && !isNonConsuming()) {
         // This waiter's run in flight may miss the change, and later waiters must not overtake it.
@@ -87,10 +87,10 @@ final class WaitQueue {
    * may also pop from this one, so older waiters must run first.
    */
   void wakeOlderThan(Waiter woken) {
-    if (running > 0 && groups.size() > 1) {
+    if (runningWaiters > 0 && groups.size() > 1) {
       for (Waiter waiter : oldest(MAX_ROUND_SIZE)) {
-        if (waiter.ticket < woken.ticket && waiter.isIdle()) {
-          running++;
+        if (waiter.arrivalTicket < woken.arrivalTicket && waiter.isIdle()) {
+          runningWaiters++;
           waiter.joinRound(this);
         }
       }
@@ -101,7 +101,7 @@ final class WaitQueue {
     boolean fresh = runTicket > changeTicket;
     seenEmpty |= foundNothing && fresh;
     changedInRound |= foundNothing && !fresh && isNonConsuming();
-    if (--running > 0) {
+    if (--runningWaiters > 0) {
       return;
     }
     boolean mayHaveMore = !seenEmpty && !isNonConsuming();

@@ -30,7 +30,7 @@ public final class Waiter {
   /** The waiters, including this one, that wait for the same keys. */
   final WaitingGroup group;
 
-  final long ticket;
+  final long arrivalTicket;
 
   /** The wait queues that need the result of the current run; empty if none is in flight. */
   final Set<WaitQueue> wokenBy = new LinkedHashSet<>();
@@ -40,9 +40,9 @@ public final class Waiter {
   private boolean expired;
   private boolean removed;
 
-  Waiter(Waiters waiters, Command command, WaitingGroup group, long ticket) {
+  Waiter(Waiters waiters, Command command, WaitingGroup group, long arrivalTicket) {
     this.group = group;
-    this.ticket = ticket;
+    this.arrivalTicket = arrivalTicket;
     this.waiters = waiters;
     this.command = command;
   }

@@ -73,7 +73,7 @@ public final class Waiters {
         EventFilter.ofTypes(
             KeyType.collections().stream()
                 .filter(type -> type.waiterKind() != WaiterKind.NOBODY)
-                .map(KeyType::stored)
+                .map(KeyType::storedType)
                 .toArray(ValueType[]::new));
     this.watch = new OnDemandWatch(watches, loop, keys, collections, new WatchListener());
   }
@@ -121,7 +121,7 @@ public final class Waiters {
 
   /** Wakes a new waiter's queues if their keys may have changed since its command arrived. */
   public void wakeIfChanged(Waiter waiter) {
-    long arrivalTicket = waiter.ticket;
+    long arrivalTicket = waiter.arrivalTicket;
     long now = newTicket();
     for (WaitQueue queue : waiter.group.queues) {
       if ((queue.groups.size() > 1 || waiter.group.waiters.size() > 1) && !queue.isNonConsuming()) {

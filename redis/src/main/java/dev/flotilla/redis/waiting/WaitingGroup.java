@@ -11,7 +11,8 @@ import java.util.TreeSet;
  * so adding or removing a waiter costs the same for one key as for hundreds.
  */
 final class WaitingGroup {
-  static final Comparator<Waiter> BY_ARRIVAL = Comparator.comparingLong(waiter -> waiter.ticket);
+  static final Comparator<Waiter> BY_ARRIVAL =
+      Comparator.comparingLong(waiter -> waiter.arrivalTicket);
 
   /** The condition that all these waiters share, with the timeout removed. */
   final Wait condition;

@@ -54,7 +54,7 @@ interface Bounds {
       IndexRange range = IndexRange.between(from.applyAsLong(set), to.applyAsLong(set));
       // If a B+tree page was not loaded, the ranks are estimates, and the command will be rerun. An
       // estimated range would fetch unneeded pages, or appear too large for a reply.
-      return set.incomplete() ? IndexRange.EMPTY : range;
+      return set.hasMissingPages() ? IndexRange.EMPTY : range;
     };
   }
 
@@ -88,7 +88,7 @@ interface Bounds {
     long low = set.countBelow(bound, orEqual);
     long high = set.size();
     // If all scores are equal, the first iteration ends the search.
-    for (long rank = low; low < high && !set.incomplete(); rank = (low + high) >>> 1) {
+    for (long rank = low; low < high && !set.hasMissingPages(); rank = (low + high) >>> 1) {
       List<Scored> found = set.at(new long[] {rank});
       if (found.isEmpty()) {
         break;

@@ -83,7 +83,7 @@ final class Combination {
   }
 
   List<Scored> union() {
-    limits.requireElements(
+    limits.checkElementLimits(
         inputs.stream().mapToLong(input -> input.set.size()).sum(),
         inputs.stream().mapToLong(input -> input.set.bytes()).sum());
     Map<ByteString, Double> scores = new LinkedHashMap<>();
@@ -118,7 +118,7 @@ final class Combination {
           }
         }
       }
-      if (ordered.stream().anyMatch(input -> input.set.incomplete())) {
+      if (ordered.stream().anyMatch(input -> input.set.hasMissingPages())) {
         break;
       }
     }
@@ -139,7 +139,7 @@ final class Combination {
       Double other = input.set.score(inFirst.member());
       if (other != null) {
         score = aggregate.of(score, other * input.weight);
-      } else if (!input.set.incomplete()) {
+      } else if (!input.set.hasMissingPages()) {
         // The member is certainly absent. If a B+tree page was not loaded, the loop continues
         // instead, to request the other inputs' pages before the command is rerun.
         return null;
@@ -158,7 +158,7 @@ final class Combination {
     if (others.contains(first)) {
       return new ArrayList<>();
     }
-    limits.requireElements(
+    limits.checkElementLimits(
         others.stream().mapToLong(other -> Math.min(other.size(), first.size())).sum(), 0);
     Map<ByteString, Scored> result = new LinkedHashMap<>();
     inputs.getFirst().all().forEach(scored -> result.put(scored.member(), scored));
@@ -175,7 +175,7 @@ final class Combination {
   private void checkLookupLimit(long members) {
     // Lookups cost time but no memory. A command that exceeds the default limits is rerun with
     // raised ("large") limits, which bound only its memory.
-    limits.requireElements(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
+    limits.checkElementLimits(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
   }
 
   /**

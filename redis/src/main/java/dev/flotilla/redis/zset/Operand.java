@@ -27,8 +27,8 @@ sealed interface Operand {
    * Returns whether a needed B+tree page is not loaded yet, in which case the command will be
    * rerun.
    */
-  default boolean incomplete() {
-    return set().incomplete();
+  default boolean hasMissingPages() {
+    return set().hasMissingPages();
   }
 
   @Nullable Double score(ByteString member);

@@ -4,8 +4,8 @@ import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.READONLY;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
-import static dev.flotilla.redis.command.KeyPositions.counted;
-import static dev.flotilla.redis.command.KeyPositions.firstAndCounted;
+import static dev.flotilla.redis.command.KeyPositions.firstAndNumkeys;
+import static dev.flotilla.redis.command.KeyPositions.numkeys;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandTable;
@@ -56,28 +56,28 @@ final class ZSetAlgebra {
         .add(
             "ZUNION" + WEIGHTED_SYNTAX + " [WITHSCORES]",
             -3,
-            counted(1),
+            numkeys(1),
             "Returns the members that are in any of the sets.",
             handler(Operation.UNION, Output.REPLY),
             READONLY)
         .add(
             "ZINTER" + WEIGHTED_SYNTAX + " [WITHSCORES]",
             -3,
-            counted(1),
+            numkeys(1),
             "Returns the members that are in all of the sets.",
             handler(Operation.INTER, Output.REPLY),
             READONLY)
         .add(
             "ZDIFF numkeys key [key ...] [WITHSCORES]",
             -3,
-            counted(1),
+            numkeys(1),
             "Returns the members that are only in the first set.",
             handler(Operation.DIFF, Output.REPLY),
             READONLY)
         .add(
             "ZUNIONSTORE destination" + WEIGHTED_SYNTAX,
             -4,
-            firstAndCounted(2),
+            firstAndNumkeys(2),
             "Stores the members that are in any of the sets.",
             handler(Operation.UNION, Output.STORE),
             WRITE,
@@ -86,7 +86,7 @@ final class ZSetAlgebra {
         .add(
             "ZINTERSTORE destination" + WEIGHTED_SYNTAX,
             -4,
-            firstAndCounted(2),
+            firstAndNumkeys(2),
             "Stores the members that are in all of the sets.",
             handler(Operation.INTER, Output.STORE),
             WRITE,
@@ -95,7 +95,7 @@ final class ZSetAlgebra {
         .add(
             "ZDIFFSTORE destination numkeys key [key ...]",
             -4,
-            firstAndCounted(2),
+            firstAndNumkeys(2),
             "Stores the members that are only in the first set.",
             handler(Operation.DIFF, Output.STORE),
             WRITE,
@@ -104,7 +104,7 @@ final class ZSetAlgebra {
         .add(
             "ZINTERCARD numkeys key [key ...] [LIMIT limit]",
             -3,
-            counted(1),
+            numkeys(1),
             "Counts the members that are in all of the sets.",
             handler(Operation.INTER, Output.COUNT),
             READONLY);

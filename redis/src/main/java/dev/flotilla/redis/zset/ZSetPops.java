@@ -5,7 +5,7 @@ import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
-import static dev.flotilla.redis.command.KeyPositions.counted;
+import static dev.flotilla.redis.command.KeyPositions.numkeys;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -75,14 +75,14 @@ final class ZSetPops {
         .add(
             "ZMPOP numkeys key [key ...] (MIN | MAX) [COUNT count]",
             -4,
-            counted(1),
+            numkeys(1),
             "Pops members from the first non-empty sorted set.",
             ZSetPops::zmpop,
             WRITE)
         .add(
             "BZMPOP timeout numkeys key [key ...] (MIN | MAX) [COUNT count]",
             -5,
-            counted(2),
+            numkeys(2),
             "Blocks until a sorted set is non-empty, and pops members from it.",
             ZSetPops::bzmpop,
             WRITE,

@@ -135,7 +135,8 @@ final class ZSetRanges {
 
   private static Reply zrangestore(CommandContext context, List<ByteString> arguments) {
     List<Scored> members =
-        new Selection(null, false, true).read(context, arguments.subList(2, arguments.size()));
+        new Selection(null, /* reverse= */ false, /* stores= */ true)
+            .read(context, arguments.subList(2, arguments.size()));
     return ZSetResults.store(context, arguments.get(1), members);
   }
 

@@ -40,7 +40,7 @@ public final class ZSetResults {
     // A sorted set stores each member and its score twice, once in each of its two B+trees.
     context
         .limits()
-        .requireWritable(
+        .checkWriteSize(
             2 * members.stream().mapToLong(scored -> scored.member().size() + Double.BYTES).sum());
     TreeZSet set = TreeZSet.replacing(context, key);
     for (Scored scored : members) {

@@ -45,9 +45,9 @@ class CommandTableTest {
   void keysAreFoundAtEveryKindOfPosition() {
     assertThat(keys(new KeyPositions.Range(1, -1, 2), "MSET a 1 b 2")).containsExactly("a", "b");
     assertThat(keys(KeyPositions.ALL_BUT_LAST, "BLPOP a b 0")).containsExactly("a", "b");
-    assertThat(keys(KeyPositions.counted(2), "EVAL s 1 a b")).containsExactly("a");
-    assertThat(keys(KeyPositions.counted(2), "EVAL s 3 a b")).isEmpty();
-    assertThat(keys(KeyPositions.firstAndCounted(2), "ZUNIONSTORE d 1 a"))
+    assertThat(keys(KeyPositions.numkeys(2), "EVAL s 1 a b")).containsExactly("a");
+    assertThat(keys(KeyPositions.numkeys(2), "EVAL s 3 a b")).isEmpty();
+    assertThat(keys(KeyPositions.firstAndNumkeys(2), "ZUNIONSTORE d 1 a"))
         .containsExactly("d", "a");
     assertThat(keys(KeyPositions.STREAMS, "XREAD COUNT 1 streams a b 0 0"))
         .containsExactly("a", "b");

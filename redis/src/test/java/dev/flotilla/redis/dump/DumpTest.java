@@ -72,7 +72,7 @@ class DumpTest {
       KeyType type, List<Element> elements, @Nullable CollectionHeader header, Put.Builder put) {
     try (ValueEncoder value = new ValueEncoder(type, new Random(7), this::scratchFile, 20_000)) {
       elements.forEach(value::add);
-      put.setKey(KEY).setType(type.stored()).setValue(value.finish(header));
+      put.setKey(KEY).setType(type.storedType()).setValue(value.finish(header));
       return CollectionWriter.write(this::send, put.build(), value.parts());
     }
   }

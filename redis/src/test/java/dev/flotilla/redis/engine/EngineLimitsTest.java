@@ -11,7 +11,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
-import dev.flotilla.redis.lane.ReadMemory;
+import dev.flotilla.redis.lane.ReadSetMemory;
 import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,10 +154,10 @@ class EngineLimitsTest {
     assertThat(client.session.pendingCount()).isOne();
     assertThat(((Reply.Array) client.await().getFirst()).items()).hasSize(2500);
 
-    long all = ReadMemory.MAX_BYTES;
-    engine.memory().resize(0, all);
+    long all = ReadSetMemory.MAX_BYTES;
+    engine.readSetMemory().resize(0, all);
     assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
-    engine.memory().resize(all, 0);
+    engine.readSetMemory().resize(all, 0);
   }
 
   @Test

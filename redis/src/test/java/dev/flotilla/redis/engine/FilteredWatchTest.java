@@ -55,7 +55,7 @@ class FilteredWatchTest {
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition position) {
+    public void onChanges(List<Event> changes, WatchPosition position) {
       for (Event change : changes) {
         String type = ValueTypes.name(ValueTypes.of(change.getValueType()));
         String verb = change.getExpired() ? "EXPIRE" : change.getType().name();
@@ -64,15 +64,15 @@ class FilteredWatchTest {
     }
 
     @Override
-    public void reached(WatchPosition position) {}
+    public void onProgress(WatchPosition position) {}
 
     @Override
-    public void missed(WatchPosition position) {
+    public void onResumedAfterLoss(WatchPosition position) {
       seen.add("missed");
     }
 
     @Override
-    public void ended() {
+    public void onEnded() {
       seen.add("ended");
     }
   }

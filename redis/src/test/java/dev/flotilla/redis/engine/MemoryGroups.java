@@ -251,7 +251,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     long[] count = {0};
     for (InMemoryEngine engine : engines) {
       engine.scan(
-          KeyCodec.ordered(keys.start()), KeyCodec.ordered(keys.end()), (_, _) -> ++count[0] > 0);
+          KeyCodec.orderedIndexKey(keys.start()),
+          KeyCodec.orderedIndexKey(keys.end()),
+          (_, _) -> ++count[0] > 0);
     }
     return count[0];
   }

@@ -29,8 +29,8 @@ import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionConnection;
 import dev.flotilla.redis.session.SessionContext;
-import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisLimit;
 import java.time.Duration;
@@ -391,7 +391,7 @@ public final class RedisFixture {
       return replies;
     }
 
-    private final class Peer implements SessionPeer {
+    private final class Peer implements SessionConnection {
       @Override
       public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
         return admission.apply(command.arguments);

@@ -39,7 +39,7 @@ class FieldExpiryTest {
 
   private void reclaimFor(int seconds) {
     for (int i = 0; i < seconds; i++) {
-      redis.balancer().engine.reclaimFields();
+      redis.balancer().engine.removeExpiredHashFields();
       pass(1_000);
     }
   }
@@ -355,7 +355,7 @@ class FieldExpiryTest {
         }
       }
       if (step > 100) {
-        redis.balancer().engine.reclaimFields();
+        redis.balancer().engine.removeExpiredHashFields();
       }
       pass(1_000 - redis.now() % 1_000);
       deadlines.values().removeIf(deadline -> deadline > 0 && deadline <= redis.now());

@@ -253,9 +253,9 @@ final class ScriptCommandsTest {
             (context, arguments) -> {
               ByteString key = ByteString.copyFromUtf8("scripts/").concat(arguments.get(1));
               if (arguments.size() == 3) {
-                context.internal().put(key, KeyType.STRING, arguments.get(2), 0);
+                context.internalKeys().put(key, KeyType.STRING, arguments.get(2), 0);
               }
-              Item item = context.internal().get(key);
+              Item item = context.internalKeys().get(key);
               return Reply.bulk(item == null ? null : item.value());
             })
         .build();

@@ -15,7 +15,7 @@ class MemoryLendingTest {
   private static final long SLACK_BYTES = LARGE_BYTES / 8;
   private static final int PAGE_BYTES = 2_000;
 
-  private final LargeMemory memory = new LargeMemory(LARGE_BYTES);
+  private final LargeCommandMemory memory = new LargeCommandMemory(LARGE_BYTES);
   private final PageCache cache = new PageCache(() -> OWN_BYTES + memory.lendableBytes());
 
   @BeforeEach

@@ -132,7 +132,8 @@ class TreeCostTest {
     assertThat(list.view.rounds).isEqualTo(1);
     assertThatThrownBy(() -> TreeCopy.copy(list.view, KEY, new MemoryView(2), KEY))
         .hasMessageContaining("4.5 MiB");
-    assertThat(list.<List<ByteString>>ask(tree -> tree.boundedRange(0, 33))).containsExactly(large);
+    assertThat(list.<List<ByteString>>ask(tree -> tree.sizeLimitedRange(0, 33)))
+        .containsExactly(large);
   }
 
   @Test

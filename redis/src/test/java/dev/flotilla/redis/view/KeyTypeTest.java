@@ -16,7 +16,7 @@ class KeyTypeTest {
   @Test
   void everyStoredNumberHasItsDescription() {
     for (ValueType stored : ValueType.values()) {
-      assertThat(KeyType.of(stored).stored()).isEqualTo(stored);
+      assertThat(KeyType.of(stored).storedType()).isEqualTo(stored);
     }
   }
 

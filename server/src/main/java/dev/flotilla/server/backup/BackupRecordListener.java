@@ -30,10 +30,10 @@ final class BackupRecordListener implements Consumer<MetaCopy> {
   }
 
   @Override
-  public synchronized void accept(MetaCopy copy) {
+  public synchronized void accept(MetaCopy metadata) {
     BackupRecord record;
     try {
-      record = BackupRecords.parse(Optional.ofNullable(copy.entries().get(BackupRecords.KEY)));
+      record = BackupRecords.parse(Optional.ofNullable(metadata.entries().get(BackupRecords.KEY)));
     } catch (IllegalStateException e) {
       LOG.error("event=backup-record-not-readable", e);
       return;

@@ -45,7 +45,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
    */
   private static final int MAX_CALLS = 16;
 
-  private static final int MAX_AUDITED = 256;
+  private static final int MAX_AUDITED_OPERATIONS = 256;
 
   private final NodeHandler node;
   private final PinnedCheckpoints checkpoints;
@@ -169,7 +169,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
         reply,
         () ->
             requireMetaBackups()
-                .update(request, requireState().level())
+                .update(request, requireState().featureLevel())
                 .whenComplete((_, failure) -> {
                   Status status = failure == null ? Status.OK : GrpcResponses.statusOf(failure);
                   boolean renewed =
@@ -207,11 +207,11 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   private ClusterState requireState() {
     ClusterState known =
         state.get().orElseThrow(() -> unavailable("the cluster is not initialised yet"));
-    if (known.level() < Levels.V0_3) {
+    if (known.featureLevel() < Levels.V0_3) {
       throw Status.FAILED_PRECONDITION
           .withDescription(
               "backups need level %d and the cluster has %d; run flotilla upgrade finalize"
-                  .formatted(Levels.V0_3, known.level()))
+                  .formatted(Levels.V0_3, known.featureLevel()))
           .asRuntimeException();
     }
     return known;
@@ -264,7 +264,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
       if (!audited.add(caller + " " + command)) {
         return;
       }
-      if (audited.size() > MAX_AUDITED) {
+      if (audited.size() > MAX_AUDITED_OPERATIONS) {
         audited.removeFirst();
       }
     }

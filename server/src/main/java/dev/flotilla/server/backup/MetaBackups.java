@@ -94,23 +94,23 @@ final class MetaBackups implements AutoCloseable {
                 .thenApply(stored -> reply(BackupRecords.parse(stored), time.millis())));
   }
 
-  CompletableFuture<RecordReply> update(UpdateRecordRequest request, int level) {
-    return update(request, level, 1);
+  CompletableFuture<RecordReply> update(UpdateRecordRequest request, int featureLevel) {
+    return update(request, featureLevel, 1);
   }
 
   private CompletableFuture<RecordReply> update(
-      UpdateRecordRequest request, int level, int attempt) {
+      UpdateRecordRequest request, int featureLevel, int attempt) {
     return leaderTime()
-        .thenApply(time -> moment(time, level))
-        .thenCompose(moment ->
-            meta.get(BackupRecords.KEY).thenCompose(stored -> write(request, stored, moment)))
+        .thenApply(time -> updateContext(time, featureLevel))
+        .thenCompose(context ->
+            meta.get(BackupRecords.KEY).thenCompose(stored -> write(request, stored, context)))
         .thenCompose(written -> {
           if (written.isEmpty() && attempt == MAX_ATTEMPTS) {
             throw Status.UNAVAILABLE.withDescription("the record is busy").asRuntimeException();
           }
           return written
               .map(CompletableFuture::completedFuture)
-              .orElseGet(() -> update(request, level, attempt + 1));
+              .orElseGet(() -> update(request, featureLevel, attempt + 1));
         });
   }
 
@@ -120,20 +120,21 @@ final class MetaBackups implements AutoCloseable {
    * voter is down, a single slow clock would make the time appear ahead, so the amount is capped by
    * what this node's clock confirms.
    */
-  private static BackupRecords.UpdateContext moment(BackupHandler.GroupTime time, int level) {
+  private static BackupRecords.UpdateContext updateContext(
+      BackupHandler.GroupTime time, int featureLevel) {
     long aheadMillis =
         Math.clamp(time.millis() - System.currentTimeMillis(), 0, time.aheadMillis());
-    return new BackupRecords.UpdateContext(time.millis(), aheadMillis, level);
+    return new BackupRecords.UpdateContext(time.millis(), aheadMillis, featureLevel);
   }
 
   private CompletableFuture<Optional<RecordReply>> write(
       UpdateRecordRequest request,
       Optional<MetaCopy.Entry> stored,
-      BackupRecords.UpdateContext moment) {
+      BackupRecords.UpdateContext context) {
     BackupRecord next;
     try {
       next =
-          BackupRecords.update(BackupRecords.parse(stored), request, moment, environment.random());
+          BackupRecords.update(BackupRecords.parse(stored), request, context, environment.random());
     } catch (NotTheWriterException e) {
       boolean renews = request.getStep() == UpdateRecordRequest.Step.STEP_RENEW;
       throw (renews ? Status.ABORTED : Status.ALREADY_EXISTS)
@@ -145,7 +146,7 @@ final class MetaBackups implements AutoCloseable {
                 .ifRevision(BackupRecords.KEY, stored.map(MetaCopy.Entry::revision).orElse(0L))
                 .put(BackupRecords.KEY, next.toByteString()))
         .thenApply(revision ->
-            revision.isPresent() ? Optional.of(reply(next, moment.millis())) : Optional.empty());
+            revision.isPresent() ? Optional.of(reply(next, context.millis())) : Optional.empty());
   }
 
   private static RecordReply reply(BackupRecord record, long millis) {

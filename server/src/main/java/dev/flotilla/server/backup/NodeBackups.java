@@ -92,12 +92,12 @@ public final class NodeBackups implements AutoCloseable {
   public AutoCloseable connect(
       int metaGroup, MetaStore store, RouterEnvironment environment, Network network) {
     MetaBackups connected = new MetaBackups(node.backup(), metaGroup, store, environment, network);
-    MetaFollower follower =
+    MetaFollower recordWatch =
         store.follow(BackupRecords.KEY, new BackupRecordListener(node.backup(), metaGroup));
     metaBackups = Optional.of(connected);
     return () -> {
       metaBackups = Optional.empty();
-      follower.close();
+      recordWatch.close();
       connected.close();
     };
   }

@@ -93,7 +93,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
         reply,
         () -> {
           Inspection.Builder inspection = Inspection.newBuilder().addAllKept(copies.listKept());
-          state.get().ifPresent(known -> inspection.setLayout(known.copy().toProto()));
+          state.get().ifPresent(known -> inspection.setLayout(known.rawEntries().toProto()));
           return inspection.build();
         });
   }

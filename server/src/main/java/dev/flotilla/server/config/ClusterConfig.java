@@ -196,8 +196,23 @@ public record ClusterConfig(
 
     public static Balancer of(Endpoint http) {
       return new Balancer(
-          null, http, null, List.of(), null, null, null, List.of(), false, false, null, List.of(),
-          List.of(), null, null, null, false);
+          /* name= */ null,
+          http,
+          /* etcd= */ null,
+          List.of(),
+          /* redis= */ null,
+          /* redisStale= */ null,
+          /* redisSentinel= */ null,
+          List.of(),
+          /* sentinelAnonymous= */ false,
+          /* redisLegacyInfo= */ false,
+          /* eventLoops= */ null,
+          List.of(),
+          List.of(),
+          /* access= */ null,
+          /* jwt= */ null,
+          /* audit= */ null,
+          /* auditRequired= */ false);
     }
 
     public Balancer withEtcd(@Nullable Endpoint address) {

@@ -197,7 +197,7 @@ final class ConfigBinder {
         return scalar;
       }
     } catch (InvalidValueException e) {
-      throw error(path, "expected " + describeType(type) + ", " + e.found());
+      throw error(path, "expected " + describeType(type) + ", " + e.inputDescription());
     } catch (JacksonException | IllegalArgumentException e) {
       // Fall through to the generic error.
     }

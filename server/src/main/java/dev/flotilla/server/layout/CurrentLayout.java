@@ -43,12 +43,15 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
    */
   public static CurrentLayout of(ClusterConfig file, ClusterState state) {
     ClusterLayout.Builder message =
-        state.table().toBuilder()
+        state.slotTableRecord().toBuilder()
             .setClusterId(file.clusterId())
             .addAllGroups(state.groups().values())
             .addAllSites(PlacementSettings.of(state.placement()).sites());
-    if (state.level() >= Levels.V0_2) {
-      message.getLevelBuilder().setLevel(state.level()).setMovesAllowed(state.movesAllowed());
+    if (state.featureLevel() >= Levels.V0_2) {
+      message
+          .getLevelBuilder()
+          .setLevel(state.featureLevel())
+          .setMovesAllowed(state.slotMigrationEnabled());
     }
     for (NodeSpec node : state.nodes().values()) {
       boolean removed = node.getState() == NodeState.NODE_STATE_REMOVED;

@@ -64,13 +64,13 @@ public final class LayoutFile {
    * repeat at any time.
    */
   static SortedMap<String, MetaCopy.Entry> entriesOf(ClusterState state) {
-    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(state.copy().entries());
+    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(state.rawEntries().entries());
     state
-        .moves()
+        .slotMoves()
         .forEach((source, move) -> {
           if (move.getPhase() != MovePhase.MOVE_PHASE_COMMITTED
               && move.getPhase() != MovePhase.MOVE_PHASE_ABORTED) {
-            entries.remove(StateKeys.MOVES + source);
+            entries.remove(StateKeys.SLOT_MOVES + source);
           }
         });
     return entries;

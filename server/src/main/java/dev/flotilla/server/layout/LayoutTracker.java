@@ -140,7 +140,7 @@ public final class LayoutTracker implements AutoCloseable {
     SortedMap<String, MetaCopy.Entry> entries = LayoutFile.entriesOf(state);
     boolean layoutUnchanged =
         state()
-            .filter(last -> withoutMoves(last.copy().entries()).equals(withoutMoves(entries)))
+            .filter(last -> withoutMoves(last.rawEntries().entries()).equals(withoutMoves(entries)))
             .isPresent();
     view =
         new View(Optional.of(state), layoutUnchanged ? current() : CurrentLayout.of(file, state));
@@ -168,7 +168,7 @@ public final class LayoutTracker implements AutoCloseable {
   private static SortedMap<String, MetaCopy.Entry> withoutMoves(
       SortedMap<String, MetaCopy.Entry> entries) {
     SortedMap<String, MetaCopy.Entry> filtered = new TreeMap<>(entries);
-    filtered.keySet().removeIf(key -> key.startsWith(StateKeys.MOVES));
+    filtered.keySet().removeIf(key -> key.startsWith(StateKeys.SLOT_MOVES));
     return filtered;
   }
 

@@ -50,12 +50,12 @@ public final class MetaBootstrap {
     LayoutFile.entriesOf(last).forEach((key, entry) -> write.put(key, entry.value()));
     // Raising the revision needs the feature level (the cluster-wide format version) of release
     // 0.2.
-    if (last.level() < Levels.V0_2) {
+    if (last.featureLevel() < Levels.V0_2) {
       return commit(write);
     }
     Command.Builder raise =
         Command.newBuilder()
-            .setLevel(last.level())
+            .setLevel(last.featureLevel())
             .setRaiseRevision(
                 RaiseRevision.newBuilder().setRevision(last.revision() + REVISION_MARGIN));
     // Check first that the group is empty: a starting node may lead the metadata group before it

@@ -49,10 +49,10 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
           .toByteString();
 
   @Override
-  public @Nullable String rejectionReason(Request request, int level, boolean privileged) {
-    if (level < Levels.V0_2
+  public @Nullable String rejectionReason(Request request, int clientLevel, boolean privileged) {
+    if (clientLevel < Levels.V0_2
         && !request.getQuery().equals(LEGACY_LEADER_PROBE)
-        && state.get().filter(ClusterState::movesAllowed).isPresent()) {
+        && state.get().filter(ClusterState::slotMigrationEnabled).isPresent()) {
       return "this cluster moves slots between its groups, which the client of Flotilla 0.1 cannot"
           + " follow: update the jar to 0.2.0 or later";
     }
@@ -73,7 +73,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   @Override
   public @Nullable String retryReason(Request request) {
     ClusterState current = request.hasCommand() ? state.get().orElse(null) : null;
-    if (current == null || current.level() >= Levels.NEWEST) {
+    if (current == null || current.featureLevel() >= Levels.NEWEST) {
       return null;
     }
     GroupLayout group = current.groups().get(request.getGroup());
@@ -81,10 +81,10 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
       return null;
     }
     int requiredLevel = CommandOperation.levelOf(request.getCommand());
-    return requiredLevel <= current.level()
+    return requiredLevel <= current.featureLevel()
         ? null
         : "this command needs level %d and the cluster has %d; run flotilla upgrade finalize"
-            .formatted(requiredLevel, current.level());
+            .formatted(requiredLevel, current.featureLevel());
   }
 
   /**
@@ -115,7 +115,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   @Override
   public boolean hasPlannedChanges() {
     return state.get().stream()
-        .flatMap(current -> current.specs().values().stream())
+        .flatMap(current -> current.groupSpecs().values().stream())
         .anyMatch(GroupSpec::hasReplicaMove);
   }
 
@@ -126,7 +126,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   @Override
   public boolean isPlanned(ChangeMembersRequest change) {
     GroupSpec spec =
-        state.get().map(current -> current.specs().get(change.getGroup())).orElse(null);
+        state.get().map(current -> current.groupSpecs().get(change.getGroup())).orElse(null);
     if (spec == null || !spec.hasReplicaMove()) {
       return false;
     }

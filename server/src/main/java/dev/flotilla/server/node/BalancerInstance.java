@@ -191,15 +191,15 @@ public final class BalancerInstance implements AutoCloseable {
   private static @Nullable RedisOptions redis(
       ClusterConfig config, @Nullable Credentials credentials) {
     ClusterConfig.Endpoint address = config.balancer().redis();
-    ClusterConfig.Endpoint stale = config.balancer().redisStale();
-    ClusterConfig.Endpoint sentinel = config.balancer().redisSentinel();
+    ClusterConfig.Endpoint staleReadPort = config.balancer().redisStale();
+    ClusterConfig.Endpoint sentinelPort = config.balancer().redisSentinel();
     Integer connections = config.tuning().limits().redisConnections();
     return config.redisPorts().isEmpty()
         ? null
         : new RedisOptions(
             address == null ? null : http(config, address.listen(), credentials),
-            stale == null ? null : http(config, stale.listen(), credentials),
-            sentinel == null ? null : http(config, sentinel.listen(), credentials),
+            staleReadPort == null ? null : http(config, staleReadPort.listen(), credentials),
+            sentinelPort == null ? null : http(config, sentinelPort.listen(), credentials),
             config.balancer().sentinelAnonymous(),
             connections == null ? RedisOptions.DEFAULT_CONNECTIONS : connections,
             config.balancer().redisLegacyInfo());

@@ -76,7 +76,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private static final Logger LOG = LoggerFactory.getLogger(ControlPlane.class);
   private static final long STATUS_TIMEOUT_SECONDS = 5;
 
-  private final ClusterConfig file;
+  private final ClusterConfig clusterFile;
 
   /**
    * Whether the data directory was migrated from the oldest on-disk format, which had no metadata
@@ -93,7 +93,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final MoveListener moveListener;
   private final PlacementListener placementListener;
   private final CleanupStack resources = new CleanupStack();
-  private final Executor serial;
+  private final Executor serialExecutor;
   private final RouterEnvironment environment;
   private final Router router;
   private final MetaStore meta;
@@ -114,7 +114,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private @Nullable LockResolver resolver;
 
   ControlPlane(
-      ClusterConfig file,
+      ClusterConfig clusterFile,
       ClusterConfig.Node self,
       NodeDirectory directory,
       RaftNode node,
@@ -128,7 +128,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     this.placementListener = placementListener;
     this.moveListener = moveListener;
     this.faultInjector = faultInjector;
-    this.file = file;
+    this.clusterFile = clusterFile;
     this.isMigrated = directory.level().format() == Levels.V0_2;
     this.node = node;
     this.groups = groups;
@@ -138,21 +138,22 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     ThreadTimer timer = resources.add(new ThreadTimer("meta-timer"));
     environment = new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     GrpcConnections connections =
-        resources.add(newConnections(NodeClient.Options.of(file.clusterId()).forInternal()));
+        resources.add(newConnections(NodeClient.Options.of(clusterFile.clusterId()).forInternal()));
     router = newRouter(connections);
     meta = MetaStore.of(router.groups(), router, environment).orElseThrow();
     store = StateStore.backedBy(meta);
     nodes = new AdminNodeCalls(resources.add(new GrpcClusterAdmin(network)));
-    serial = newSerialExecutor(self.name());
-    agent = new NodeAgent(this, metaId(), Set.copyOf(self.joins()), store, environment, serial);
+    serialExecutor = newSerialExecutor(self.name());
+    agent =
+        new NodeAgent(this, metaId(), Set.copyOf(self.joins()), store, environment, serialExecutor);
     NodeSpec record =
         FileLayout.nodeSpec(self).toBuilder()
             .setIncarnation(directory.incarnation())
             // The pool of nodes within which this node's replicas may be relocated.
-            .setSet(file.tuning().nodeSet())
+            .setSet(clusterFile.tuning().nodeSet())
             .build();
-    registration = new Registration(record, store, nodes, timer, serial, stopRequested);
-    layoutTracker.state().ifPresent(state -> serial.execute(() -> updatePeers(state)));
+    registration = new Registration(record, store, nodes, timer, serialExecutor, stopRequested);
+    layoutTracker.state().ifPresent(state -> serialExecutor.execute(() -> updatePeers(state)));
     resources.add(
         meta.follow(
             StateKeys.PREFIX,
@@ -165,14 +166,15 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
                     store,
                     state -> {
                       // The feature level is the cluster-wide version that enables new formats.
-                      directory.recordFeatureLevel(state.level());
-                      serial.execute(() -> update(state));
+                      directory.recordFeatureLevel(state.featureLevel());
+                      serialExecutor.execute(() -> update(state));
                     }))));
-    RemovalCheck removal = new RemovalCheck(file.clusterId(), self.id(), directory.incarnation());
+    RemovalCheck removal =
+        new RemovalCheck(clusterFile.clusterId(), self.id(), directory.incarnation());
     resources.add(
         new LayoutRefresh(
             router,
-            file.grpcAddresses().values(),
+            clusterFile.grpcAddresses().values(),
             network,
             environment,
             response -> {
@@ -264,10 +266,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
    * coordinator does.
    */
   void startLockResolver(LockResolver.Node locks) {
-    serial.execute(() -> {
+    serialExecutor.execute(() -> {
       resolver =
           new LockResolver(
-              locks, new RouterGroupCalls(router), router::layout, environment, serial);
+              locks, new RouterGroupCalls(router), router::layout, environment, serialExecutor);
       resolver.start();
     });
   }
@@ -297,7 +299,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   @Override
   public void accept(NodeEvent event) {
     if (NodeAgent.shouldWakeOn(event) && wakePending.compareAndSet(false, true)) {
-      serial.execute(() -> {
+      serialExecutor.execute(() -> {
         wakePending.set(false);
         agent.wake();
       });
@@ -347,8 +349,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
         .orElseGet(() ->
             bootstrap.bootstrap(
                 isMigrated
-                    ? FileLayout.initialStateForExistingData(file)
-                    : FileLayout.initialState(file)))
+                    ? FileLayout.initialStateForExistingData(clusterFile)
+                    : FileLayout.initialState(clusterFile)))
         .thenAccept(written -> {
           if (written) {
             LOG.info("event=layout-written");
@@ -360,7 +362,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   public ClusterDriver newDriver() {
     if (driverRouter == null) {
       GrpcConnections connections =
-          newConnections(NodeClient.Options.of(file.clusterId()).forControl());
+          newConnections(NodeClient.Options.of(clusterFile.clusterId()).forControl());
       driverConnections = connections;
       driverRouter = newRouter(connections);
     }
@@ -369,15 +371,15 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
         faultInjector.apply(new RouterGroupCalls(driverRouter)),
         nodes,
         environment,
-        serial,
+        serialExecutor,
         new MoveOptions(System::currentTimeMillis, MoveSettings.DEFAULT, moveListener),
         new PlacementOptions(
-            file.tuning().initialPlacement(), HealthSettings.DEFAULT, placementListener));
+            clusterFile.tuning().initialPlacement(), HealthSettings.DEFAULT, placementListener));
   }
 
   @Override
   public void close() {
-    serial.execute(() -> {
+    serialExecutor.execute(() -> {
       agent.close();
       if (resolver != null) {
         resolver.close();

@@ -24,7 +24,7 @@ final class FirstLineDecoder extends ByteToMessageDecoder {
   private static final Pattern HTTP = Pattern.compile("(?!SET [^/])[A-Z]+ \\S+ HTTP/[0-9.]+\r?");
 
   /** The longest line that may be HTTP and that needs no memory reservation. */
-  private static final int MAX_SMALL_LINE_BYTES = KvRequest.INLINE_BYTES;
+  private static final int MAX_SMALL_LINE_BYTES = KvRequest.SMALL_RESPONSE_BYTES;
 
   /** Receives the detected protocol. */
   interface Listener {

@@ -14,24 +14,24 @@ import java.util.function.LongSupplier;
  * node with data from before the restore would otherwise register in the restored cluster, and
  * delete replicas that may hold the last copy of lost writes.
  *
- * @param identity the versions recorded in the node's data directory, including its generation,
- *     which only a node without data may change
+ * @param storedVersions the versions recorded in the node's data directory, including its
+ *     generation, which only a node without data may change
  * @param knownRevision supplies the revision of the last cluster state that the node has accepted
  */
 record GenerationCheck(
     String node,
-    NodeLevel identity,
+    NodeLevel storedVersions,
     LongSupplier knownRevision,
     Consumer<NodeStopReason> stopNode,
     Consumer<MetaCopy> next)
     implements Consumer<MetaCopy> {
 
   @Override
-  public void accept(MetaCopy copy) {
-    long generation = ClusterState.generationOf(copy);
+  public void accept(MetaCopy metadata) {
+    long generation = ClusterState.generationOf(metadata);
     if (tryJoin(generation)) {
-      next.accept(copy);
-    } else if (generation != 0 && copy.revision() > knownRevision.getAsLong()) {
+      next.accept(metadata);
+    } else if (generation != 0 && metadata.revision() > knownRevision.getAsLong()) {
       stopNode.accept(
           new NodeStopReason(
               false,
@@ -43,7 +43,7 @@ record GenerationCheck(
 
   private boolean tryJoin(long generation) {
     try {
-      return generation == identity.generation() || identity.joinGeneration(generation);
+      return generation == storedVersions.generation() || storedVersions.joinGeneration(generation);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

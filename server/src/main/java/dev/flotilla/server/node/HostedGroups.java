@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
 public final class HostedGroups {
   private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);
 
-  private final ClusterConfig file;
+  private final ClusterConfig clusterFile;
   private final ClusterConfig.Node self;
   private final long incarnation;
   private final StateMachines machines;
@@ -47,8 +47,11 @@ public final class HostedGroups {
    *     replaced
    */
   HostedGroups(
-      ClusterConfig file, ClusterConfig.Node self, long incarnation, StateMachines machines) {
-    this.file = file;
+      ClusterConfig clusterFile,
+      ClusterConfig.Node self,
+      long incarnation,
+      StateMachines machines) {
+    this.clusterFile = clusterFile;
     this.self = self;
     this.incarnation = incarnation;
     this.machines = machines;
@@ -87,7 +90,7 @@ public final class HostedGroups {
 
   List<ReplicaSpec> startupReplicas(LayoutTracker layoutTracker) {
     CurrentLayout current = layoutTracker.current();
-    for (ClusterConfig.Group group : file.groupsOf(self)) {
+    for (ClusterConfig.Group group : clusterFile.groupsOf(self)) {
       if (current.layout().group(group.id()).isEmpty()) {
         LOG.warn(
             "event=group-ignored node={} group={} why=\"the cluster has no such group; its file only"
@@ -99,21 +102,23 @@ public final class HostedGroups {
     // The state has group specs only from the feature level (the cluster-wide format version) of
     // release 0.2 on.
     Optional<ClusterState> state =
-        layoutTracker.state().filter(found -> found.level() >= Levels.V0_2);
+        layoutTracker.state().filter(found -> found.featureLevel() >= Levels.V0_2);
     List<ReplicaSpec> replicas = new ArrayList<>();
     for (ClusterConfig.Group group : hostedBy(current.config(), self)) {
-      GroupSpec spec = state.map(found -> found.specs().get(group.id())).orElse(null);
+      GroupSpec spec = state.map(found -> found.groupSpecs().get(group.id())).orElse(null);
       if (spec != null && spec.getFoundersCount() > 0) {
         replicas.add(
             specFor(ReplicaPlan.planOpen(spec, self.id(), incarnation), state.orElseThrow()));
       } else {
         Settings settings =
-            state.map(ClusterState::settings).orElseGet(() -> FileLayout.settings(file.tuning()));
+            state
+                .map(ClusterState::settings)
+                .orElseGet(() -> FileLayout.settings(clusterFile.tuning()));
         replicas.add(
             spec(
                 group,
                 initialVotersInFile(group.id()),
-                file.bootstrap(),
+                clusterFile.bootstrap(),
                 current.layout().slots(),
                 settings));
       }
@@ -143,7 +148,7 @@ public final class HostedGroups {
         seed.getVotersList(),
         false,
         current.layout().slots(),
-        FileLayout.settings(file.tuning()));
+        FileLayout.settings(clusterFile.tuning()));
   }
 
   /**
@@ -151,7 +156,7 @@ public final class HostedGroups {
    * among them. A node that joins later learns the membership from the group.
    */
   private List<Integer> initialVotersInFile(int id) {
-    return file.groups().stream()
+    return clusterFile.groups().stream()
         .filter(group -> group.id() == id && group.nodes().contains(self.id()))
         .flatMap(group -> group.nodes().stream())
         .toList();
@@ -168,7 +173,7 @@ public final class HostedGroups {
         group.name(),
         Membership.ofVoters(new TreeSet<>(initialVoters)),
         isNew,
-        file.tuning().maxCommandBytes(group.kind()),
+        clusterFile.tuning().maxCommandBytes(group.kind()),
         machines.factoryFor(group, slots, KvSettings.of(settings)));
   }
 

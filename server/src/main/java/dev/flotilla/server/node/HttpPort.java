@@ -3,8 +3,8 @@ package dev.flotilla.server.node;
 import static java.time.format.DateTimeFormatter.RFC_1123_DATE_TIME;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.http.HostAndOriginCheck;
 import dev.flotilla.balancer.http.HttpProblem;
-import dev.flotilla.balancer.http.SiteCheck;
 import dev.flotilla.server.json.Json;
 import io.netty.bootstrap.ServerBootstrap;
 import io.netty.buffer.Unpooled;
@@ -104,7 +104,7 @@ final class HttpPort implements AutoCloseable {
   private final LineProtocol commands;
   private final Duration requestTimeout;
   private final NodeHttpAccess access;
-  private final SiteCheck siteCheck;
+  private final HostAndOriginCheck siteCheck;
   private final EventLoopGroup loop;
   private final ExecutorService workers;
   private final Channel server;
@@ -134,7 +134,7 @@ final class HttpPort implements AutoCloseable {
       Function<Request, Response> handler,
       LineProtocol commands,
       NodeHttpAccess access,
-      SiteCheck siteCheck)
+      HostAndOriginCheck siteCheck)
       throws IOException {
     this.handler = handler;
     this.commands = commands;
@@ -220,7 +220,7 @@ final class HttpPort implements AutoCloseable {
         beginRequest(connection);
         // Encode on the event loop, so that a large value does not block the node's thread.
         commands
-            .execute(line, () -> acquireLarge(connection))
+            .execute(line, () -> tryAcquireLargeBuffer(connection))
             .thenAcceptAsync(response -> write(connection, response), connection.eventLoop());
       }
     }
@@ -232,10 +232,10 @@ final class HttpPort implements AutoCloseable {
 
     @Override
     public boolean reserveLargeBuffer(Channel connection) {
-      return access.caller(connection).mayUseLineProtocol() && acquireLarge(connection);
+      return access.caller(connection).mayUseLineProtocol() && tryAcquireLargeBuffer(connection);
     }
 
-    private boolean acquireLarge(Channel connection) {
+    private boolean tryAcquireLargeBuffer(Channel connection) {
       boolean acquired = largeBufferPermits.tryAcquire();
       if (acquired) {
         connection.closeFuture().addListener(closed -> largeBufferPermits.release());

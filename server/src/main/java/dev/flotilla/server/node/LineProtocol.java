@@ -112,7 +112,7 @@ final class LineProtocol {
     }
     long deadlineNanos = System.nanoTime() + TimeUnit.MILLISECONDS.toNanos(TIMEOUT_MILLIS);
     if (get) {
-      return read(key, KvRequest.INLINE_BYTES, reserveMemory, deadlineNanos);
+      return read(key, KvRequest.SMALL_RESPONSE_BYTES, reserveMemory, deadlineNanos);
     }
     Command.Builder command = Command.newBuilder();
     if (set) {

@@ -17,7 +17,7 @@ final class LockResolverAdapter implements LockResolver.Node {
 
   private final NodeHandler node;
   private final StateMachines machines;
-  private final LongAdder aborts = new LongAdder();
+  private final LongAdder abortedTransactions = new LongAdder();
 
   LockResolverAdapter(NodeHandler node, StateMachines machines) {
     this.node = node;
@@ -25,7 +25,7 @@ final class LockResolverAdapter implements LockResolver.Node {
   }
 
   @Override
-  public Set<Integer> unfinishedGroups() {
+  public Set<Integer> groupsWithUnfinishedTransactions() {
     return machines.groupsWithUnfinishedTransactions();
   }
 
@@ -36,13 +36,13 @@ final class LockResolverAdapter implements LockResolver.Node {
 
   @Override
   public void onAborted() {
-    aborts.increment();
+    abortedTransactions.increment();
   }
 
   void addTo(MetricsPage page) {
     page.counter(
         "txn_resolver_aborts",
         "Transaction attempts that the node aborted because they held locks for two seconds without committing; counted once per locked group.",
-        aborts);
+        abortedTransactions);
   }
 }

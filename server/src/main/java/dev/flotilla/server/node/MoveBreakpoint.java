@@ -65,8 +65,8 @@ final class MoveBreakpoint {
   GroupCalls wrap(GroupCalls groups) {
     return new GroupCalls() {
       @Override
-      public long distanceNanos() {
-        return groups.distanceNanos();
+      public long wanRttNanos() {
+        return groups.wanRttNanos();
       }
 
       @Override

@@ -4,6 +4,6 @@ package dev.flotilla.server.node;
  * The fault injection hooks that a node's HTTP port controls when chaos testing is enabled.
  *
  * @param transport simulates network partitions
- * @param moves pauses slot migrations
+ * @param slotMigrations pauses slot migrations
  */
-record NodeChaos(PartitionableTransport transport, MoveBreakpoint moves) {}
+record NodeChaos(PartitionableTransport transport, MoveBreakpoint slotMigrations) {}

@@ -3,7 +3,7 @@ package dev.flotilla.server.node;
 import static dev.flotilla.server.node.HttpPort.Response.json;
 import static dev.flotilla.server.node.HttpPort.Response.text;
 
-import dev.flotilla.balancer.http.SiteCheck;
+import dev.flotilla.balancer.http.HostAndOriginCheck;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
@@ -104,7 +104,7 @@ public final class NodeHttp implements AutoCloseable {
                 "/chaos/partition",
                 request -> partition(layout.get().config(), chaos.transport(), request.query()),
                 "/chaos/hold-move",
-                request -> pauseSlotMigration(chaos.moves(), request.query()),
+                request -> pauseSlotMigration(chaos.slotMigrations(), request.query()),
                 "/chaos/heal",
                 _ -> heal(chaos));
     HostPort listen = self.http().listen();
@@ -117,7 +117,7 @@ public final class NodeHttp implements AutoCloseable {
               this::handle,
               new LineProtocol(layout, self, node),
               new NodeHttpAccess(config, credentials),
-              new SiteCheck(config.hostNames()));
+              new HostAndOriginCheck(config.hostNames()));
     } catch (IOException e) {
       throw new IOException(
           self.name() + " cannot serve HTTP on " + listen + ": " + e.getMessage(), e);
@@ -216,7 +216,7 @@ public final class NodeHttp implements AutoCloseable {
 
   private static Response heal(NodeChaos chaos) {
     chaos.transport().heal();
-    chaos.moves().release();
+    chaos.slotMigrations().release();
     LOG.warn("event=chaos-heal");
     return json(200, Map.of("cutOffFrom", "nobody"));
   }

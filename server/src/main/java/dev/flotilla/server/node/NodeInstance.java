@@ -160,10 +160,10 @@ public final class NodeInstance {
                   recovery,
                   restore));
       SecurityMeters security = new SecurityMeters(config, credentials);
-      MoveMeters moveMeters = new MoveMeters();
+      MoveMeters slotMigrationMeters = new MoveMeters();
       PlacementMeters placementMeters =
           new PlacementMeters(node.handler(), System::currentTimeMillis);
-      LockResolverAdapter locks = new LockResolverAdapter(node.handler(), stateMachines);
+      LockResolverAdapter lockResolver = new LockResolverAdapter(node.handler(), stateMachines);
       NodeMeters meters =
           new NodeMeters(
               layoutTracker::current,
@@ -176,8 +176,8 @@ public final class NodeInstance {
               security,
               health,
               placementMeters,
-              moveMeters,
-              locks);
+              slotMigrationMeters,
+              lockResolver);
       ProcessMeters.initialize();
       // The HTTP server starts first, so health probes may arrive before the control plane exists.
       CompletableFuture<ControlPlane> controlStarted = new CompletableFuture<>();
@@ -207,14 +207,14 @@ public final class NodeInstance {
                   layoutTracker,
                   network,
                   transport,
-                  faults == null ? UnaryOperator.identity() : faults.moves()::wrap,
-                  moveMeters,
+                  faults == null ? UnaryOperator.identity() : faults.slotMigrations()::wrap,
+                  slotMigrationMeters,
                   placementMeters));
       var _ =
           removedLater.thenRun(
               () -> stopRequested().complete(Registration.removedReason(self.name())));
       control.connectBackups(backups);
-      control.startLockResolver(locks);
+      control.startLockResolver(lockResolver);
       controlStarted.complete(control);
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events()

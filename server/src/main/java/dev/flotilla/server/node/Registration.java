@@ -33,9 +33,9 @@ final class Registration {
   private final NodeCalls nodes;
   private final RouterEnvironment.Timer timer;
   private final PeriodicTask attempts;
-  private final Executor serial;
+  private final Executor serialExecutor;
   private final CompletableFuture<NodeStopReason> stopRequested;
-  private @Nullable NodeSpec stored;
+  private @Nullable NodeSpec storedRegistration;
   private boolean running;
   private boolean done;
 
@@ -44,14 +44,14 @@ final class Registration {
       StateStore store,
       NodeCalls nodes,
       RouterEnvironment.Timer timer,
-      Executor serial,
+      Executor serialExecutor,
       CompletableFuture<NodeStopReason> stopRequested) {
     this.self = self;
     this.operations = new ClusterOperations(store, nodes, System::currentTimeMillis);
     this.nodes = nodes;
     this.timer = timer;
     this.attempts = timer.tasks().named("registration");
-    this.serial = serial;
+    this.serialExecutor = serialExecutor;
     this.stopRequested = stopRequested;
   }
 
@@ -72,10 +72,10 @@ final class Registration {
 
   void update(ClusterState state) {
     // Registration needs the feature level (the cluster-wide format version) of release 0.2.
-    if (state.level() < Levels.V0_2) {
+    if (state.featureLevel() < Levels.V0_2) {
       return;
     }
-    stored = state.nodes().get(self.getId());
+    storedRegistration = state.nodes().get(self.getId());
     if (isRemoved(state, self)) {
       stopRequested.complete(removedReason(self.getName()));
     } else if (!running) {
@@ -92,7 +92,7 @@ final class Registration {
       var _ =
           attempts
               .start(() -> checkNoDuplicate().thenCompose(_ -> operations.register(self)))
-              .whenCompleteAsync((_, failure) -> onAttemptCompleted(failure), serial);
+              .whenCompleteAsync((_, failure) -> onAttemptCompleted(failure), serialExecutor);
     }
   }
 
@@ -101,7 +101,7 @@ final class Registration {
    * its maintenance ("paused") flag.
    */
   private boolean isRegistered() {
-    NodeSpec registered = stored;
+    NodeSpec registered = storedRegistration;
     return registered != null
         && registered.equals(
             self.toBuilder()
@@ -116,7 +116,7 @@ final class Registration {
    * may rejoin with a new address and an empty disk only after the old process is gone.
    */
   private CompletableFuture<Void> checkNoDuplicate() {
-    NodeSpec registered = stored;
+    NodeSpec registered = storedRegistration;
     if (registered == null
         || registered.getState() == NodeState.NODE_STATE_REMOVED
         || registered.getAddress().equals(self.getAddress())) {
@@ -144,7 +144,7 @@ final class Registration {
       stopRequested.complete(new NodeStopReason(false, String.valueOf(cause.getMessage())));
     } else {
 
-      timer.after(RETRY_NANOS, () -> serial.execute(this::tryRegister));
+      timer.after(RETRY_NANOS, () -> serialExecutor.execute(this::tryRegister));
     }
   }
 }

@@ -45,16 +45,16 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
   private final RaftNode node;
 
   /** The versions recorded in the node's data directory, including its generation. */
-  private final NodeLevel identity;
+  private final NodeLevel storedVersions;
 
   private final Function<Seed, ReplicaSpec> specs;
   private final ThreadPoolExecutor executor;
 
   RestoreService(
-      Seeds seeds, RaftNode node, NodeLevel identity, Function<Seed, ReplicaSpec> specs) {
+      Seeds seeds, RaftNode node, NodeLevel storedVersions, Function<Seed, ReplicaSpec> specs) {
     this.seeds = seeds;
     this.node = node;
-    this.identity = identity;
+    this.storedVersions = storedVersions;
     this.specs = specs;
     executor =
         new ThreadPoolExecutor(
@@ -109,7 +109,7 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
             .filter(sealed -> Seeds.matches(sealed, id))
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException("the node does not have this state"));
-    if (seed.getGeneration() != 0 && !identity.joinGeneration(seed.getGeneration())) {
+    if (seed.getGeneration() != 0 && !storedVersions.joinGeneration(seed.getGeneration())) {
       throw new IllegalArgumentException("the node has data of another cluster");
     }
     if (!node.foundReplica(specs.apply(seed)).get(BOOTSTRAP_TIMEOUT_SECONDS, TimeUnit.SECONDS)) {

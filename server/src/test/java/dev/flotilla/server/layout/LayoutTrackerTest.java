@@ -53,7 +53,7 @@ final class LayoutTrackerTest {
     try (LayoutTracker follower = follower()) {
       follower
           .follow(store, _ -> told.add(LayoutFile.read(folder).orElseThrow().revision()))
-          .accept(second.copy());
+          .accept(second.rawEntries());
       await().until(() -> !told.isEmpty());
     }
     assertThat(told).containsExactly(second.revision());
@@ -67,7 +67,7 @@ final class LayoutTrackerTest {
   void aCopyThatIsOlderThanTheDiskIsNotActedOn() throws IOException {
     LayoutFile.write(new NioDisk(folder), second);
     try (LayoutTracker follower = follower()) {
-      follower.follow(store, state -> told.add(state.revision())).accept(first.copy());
+      follower.follow(store, state -> told.add(state.revision())).accept(first.rawEntries());
       linearizable.complete(second);
       await().until(() -> !told.isEmpty());
     }
@@ -83,12 +83,18 @@ final class LayoutTrackerTest {
     try (LayoutTracker follower = follower()) {
       follower
           .follow(store, state -> told.add(state.revision()))
-          .accept(new StateChange(first).put(committed).put(aborted).put(copying).result().copy());
+          .accept(
+              new StateChange(first)
+                  .put(committed)
+                  .put(aborted)
+                  .put(copying)
+                  .result()
+                  .rawEntries());
       await().until(() -> !told.isEmpty());
     }
     await()
         .untilAsserted(() ->
-            assertThat(LayoutFile.read(folder).orElseThrow().moves().values())
+            assertThat(LayoutFile.read(folder).orElseThrow().slotMoves().values())
                 .containsExactly(committed, aborted));
   }
 

@@ -125,7 +125,7 @@ final class MetaRulesTest {
     ReplicaMove.Builder move = ReplicaMove.newBuilder().setFrom(1).setTo(4);
     state =
         new StateChange(state)
-            .put(state.specs().get(1).toBuilder().setReplicaMove(move).build())
+            .put(state.groupSpecs().get(1).toBuilder().setReplicaMove(move).build())
             .result();
     assertThat(rules.hasPlannedChanges()).isTrue();
     assertThat(rules.isPlanned(replace(1, 1, 4))).isTrue();

@@ -104,7 +104,7 @@ final class BackupSourceTest {
     admin = new GrpcClusterAdmin(resources.network());
     // One seed: the others are found.
     source = source("backed-up");
-    source.cut();
+    source.takeCut();
   }
 
   private static GrpcClusterSource source(String cluster) {
@@ -165,11 +165,11 @@ final class BackupSourceTest {
 
   @Test
   void cutsAndTheLogGoOnWithoutTheLeaderOfMeta() throws Exception {
-    try (WriterLease _ = source.acquire("failover", "test", PATIENCE)) {
-      Cut before = source.cut();
+    try (WriterLease _ = source.acquireWriterLease("failover", "test", PATIENCE)) {
+      Cut before = source.takeCut();
       int leader = soon().until(() -> metaReplica(1).getLeader(), node -> node != 0);
       nodes.remove(leader).shutdown(0);
-      Cut after = source.cut();
+      Cut after = source.takeCut();
       assertThat(after.getLabelMillis()).isGreaterThan(before.getLabelMillis());
       assertThat(metaIn(after).getTerm()).isGreaterThan(metaIn(before).getTerm());
 
@@ -192,7 +192,7 @@ final class BackupSourceTest {
       random.nextBytes(value);
       put(ByteString.copyFrom(value));
     }
-    long written = metaIn(source.cut()).getIndex();
+    long written = metaIn(source.takeCut()).getIndex();
     SourceCheckpoint checkpoint = source.checkpoint(metaId, 0);
     int node = checkpoint.description().getNode();
     assertThat(checkpoint.description().getIndex()).isGreaterThanOrEqualTo(written);
@@ -221,17 +221,19 @@ final class BackupSourceTest {
 
   @Test
   void aTargetHasOneWriterAndEveryNodeShowsWhatItHasLeft() throws Exception {
-    long label = source.cut().getLabelMillis() - 3_600_000;
+    long label = source.takeCut().getLabelMillis() - 3_600_000;
     long generation;
-    try (WriterLease first = source.acquire("/backups", "the first", PATIENCE)) {
+    try (WriterLease first = source.acquireWriterLease("/backups", "the first", PATIENCE)) {
       generation = first.record().getGeneration();
       assertFails(
-          Reason.LEASE_TAKEN, "the first", () -> source.acquire("/backups", "second", PATIENCE));
-      source.acquire("/elsewhere", "second", PATIENCE).close();
+          Reason.LEASE_TAKEN,
+          "the first",
+          () -> source.acquireWriterLease("/backups", "second", PATIENCE));
+      source.acquireWriterLease("/elsewhere", "second", PATIENCE).close();
       first.report(ArchiveProgress.newBuilder().setRestorableMillis(label).build());
       first.check();
     }
-    try (WriterLease second = source.acquire("/backups", "second", PATIENCE)) {
+    try (WriterLease second = source.acquireWriterLease("/backups", "second", PATIENCE)) {
       assertThat(second.record().getGeneration()).isNotZero().isEqualTo(generation);
     }
     for (int node : nodes.keySet()) {
@@ -247,13 +249,13 @@ final class BackupSourceTest {
   @Test
   void everyReplicaKeepsTheLogForAWriterAndCompactsItAfterwards() throws Exception {
     long from;
-    try (WriterLease lease = source.acquire("slow", "test", PATIENCE)) {
+    try (WriterLease lease = source.acquireWriterLease("slow", "test", PATIENCE)) {
       // The spooled bytes show when a node has seen this report.
       lease.report(ArchiveProgress.newBuilder().setSpooledBytes(7).build());
       for (int node : nodes.keySet()) {
         soon().until(() -> status(node).getBackup().getSpooledBytes() == 7);
       }
-      from = metaIn(source.cut()).getIndex();
+      from = metaIn(source.takeCut()).getIndex();
       for (int i = 0; i < 320; i++) {
         put(ByteString.EMPTY);
       }
@@ -273,14 +275,16 @@ final class BackupSourceTest {
 
   @Test
   void aCutHasAGroupFromItsAdditionOn() throws Exception {
-    assertThat(source.cut().getGroupsList()).extracting(CutGroup::getName).doesNotContain("events");
+    assertThat(source.takeCut().getGroupsList())
+        .extracting(CutGroup::getName)
+        .doesNotContain("events");
     new ClusterOperations(
             StateStore.backedBy(meta.store()), new AdminNodeCalls(admin), System::currentTimeMillis)
         .addGroup(
             new NewGroup("events", "mvcc", 0, List.of("n1", "n2", "n3")), ChangeOptions.DEFAULT)
         .join();
     CutGroup added =
-        source.cut().getGroupsList().stream()
+        source.takeCut().getGroupsList().stream()
             .filter(group -> group.getName().equals("events"))
             .findAny()
             .orElseThrow();
@@ -290,7 +294,7 @@ final class BackupSourceTest {
 
   @Test
   void aLeaseRenewsItselfUntilItsRecordIsGone() throws Exception {
-    try (WriterLease lease = source.acquire("renewed", "test", Duration.ofSeconds(1))) {
+    try (WriterLease lease = source.acquireWriterLease("renewed", "test", Duration.ofSeconds(1))) {
       long first = lease.record().getTargetsOrThrow("renewed").getWriter().getExpiresAtMillis();
       soon().until(() -> writerOf("renewed").getExpiresAtMillis() > first);
       meta.store().commit(new MetaTransaction().delete(BackupRecords.KEY)).join();
@@ -299,15 +303,16 @@ final class BackupSourceTest {
   }
 
   private static Writer writerOf(String target) throws SourceException {
-    return source.record().getRecord().getTargetsOrThrow(target).getWriter();
+    return source.readBackupRecord().getRecord().getTargetsOrThrow(target).getWriter();
   }
 
   @Test
   void beforeTheUpgradeIsFinalizedOnlyCheckpointsAreGiven() throws Exception {
     setLevel(Levels.V0_2);
     try {
-      assertFails(Reason.REFUSED, "upgrade finalize", source::cut);
-      assertFails(Reason.REFUSED, "upgrade finalize", () -> source.acquire("t", "n", PATIENCE));
+      assertFails(Reason.REFUSED, "upgrade finalize", source::takeCut);
+      assertFails(
+          Reason.REFUSED, "upgrade finalize", () -> source.acquireWriterLease("t", "n", PATIENCE));
       source.checkpoint(metaId, 0).close();
     } finally {
       setLevel(Levels.V0_3);
@@ -316,12 +321,14 @@ final class BackupSourceTest {
 
   private static void setLevel(int level) {
     ClusterLevel record = ClusterLevel.newBuilder().setLevel(level).build();
-    meta.store().commit(new MetaTransaction().put(StateKeys.LEVEL, record.toByteString())).join();
+    meta.store()
+        .commit(new MetaTransaction().put(StateKeys.FEATURE_LEVEL, record.toByteString()))
+        .join();
     soon().until(() -> nodes.keySet().stream().allMatch(node -> levelKnownTo(node) == level));
   }
 
   private static int levelKnownTo(int node) {
-    return LayoutFile.read(file.node(node).directory()).map(ClusterState::level).orElse(0);
+    return LayoutFile.read(file.node(node).directory()).map(ClusterState::featureLevel).orElse(0);
   }
 
   @Test
@@ -329,18 +336,21 @@ final class BackupSourceTest {
     assertFails(Reason.NO_SUCH_GROUP, "no group 77", () -> source.readLog(77, 1, PAGE));
     assertFails(Reason.NO_SUCH_GROUP, "no group 77", () -> source.checkpoint(77, 0));
     assertFails(Reason.REFUSED, "expected an index", () -> source.readLog(metaId, 0, PAGE));
-    assertFails(Reason.REFUSED, "ten minutes", () -> source.acquire("t", "n", Duration.ofDays(1)));
+    assertFails(
+        Reason.REFUSED,
+        "ten minutes",
+        () -> source.acquireWriterLease("t", "n", Duration.ofDays(1)));
     try (ClusterSource other = source("another")) {
-      assertFails(Reason.REFUSED, "belongs to the cluster backed-up", other::cut);
+      assertFails(Reason.REFUSED, "belongs to the cluster backed-up", other::takeCut);
     }
   }
 
   @Test
   void theAgeIsThatOfTheServiceThatHasStoppedUntilItsTargetIsRetired() throws Exception {
-    long now = source.cut().getLabelMillis();
+    long now = source.takeCut().getLabelMillis();
     Map<String, Long> labels = Map.of("/dead", now - 7_200_000, "/alive", now);
     for (Map.Entry<String, Long> target : labels.entrySet()) {
-      try (WriterLease lease = source.acquire(target.getKey(), "a service", PATIENCE)) {
+      try (WriterLease lease = source.acquireWriterLease(target.getKey(), "a service", PATIENCE)) {
         lease.report(
             ArchiveProgress.newBuilder()
                 .setContinuous(true)

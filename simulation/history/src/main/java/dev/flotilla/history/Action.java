@@ -3,7 +3,7 @@ package dev.flotilla.history;
 /**
  * An operation that a client requested, in a history that is checked for linearizability. All
  * actions on one key belong to one kind of object: a register ({@link Put}, {@link Delete}, {@link
- * Get}, {@link Increment}) or a list ({@link Append}, {@link Elements}).
+ * Get}, {@link Increment}) or a list ({@link Append}, {@link ReadList}).
  */
 public sealed interface Action {
   /** Writes a value that no other operation on the key writes. */
@@ -20,14 +20,14 @@ public sealed interface Action {
   record Append(String element) implements Action {}
 
   /** Reads the whole list. */
-  record Elements() implements Action {}
+  record ReadList() implements Action {}
 
   /**
    * Returns whether the action is read-only. A read that got no response places no constraint on
    * the history.
    */
   default boolean isRead() {
-    return this instanceof Get || this instanceof Elements;
+    return this instanceof Get || this instanceof ReadList;
   }
 
   /** Returns a description for reports. */
@@ -39,7 +39,7 @@ public sealed interface Action {
           "increment by " + delta + (min == Long.MIN_VALUE ? "" : ", not below " + min);
       case Get() -> "get";
       case Append(String element) -> "append " + element;
-      case Elements() -> "elements";
+      case ReadList() -> "elements";
     };
   }
 }

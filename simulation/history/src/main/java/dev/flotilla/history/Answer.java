@@ -45,7 +45,7 @@ public sealed interface Answer {
   record Absent() implements Answer {}
 
   /** The result of a successful append. */
-  record Done() implements Answer {}
+  record Appended() implements Answer {}
 
   /** All elements of a list, in order. */
   record Listed(List<String> elements) implements Answer {
@@ -66,7 +66,7 @@ public sealed interface Answer {
           "condition failed, " + (revision == 0 ? "absent" : "is @" + revision);
       case Found(String value, long revision) -> "found " + value + " @" + revision;
       case Absent() -> "absent";
-      case Done() -> "done";
+      case Appended() -> "done";
       case Listed(List<String> elements) -> elements.toString();
     };
   }

@@ -69,7 +69,7 @@ public final class History {
           switch (operation.action()) {
             case Action.Put put -> put.value();
             case Action.Append append -> append.element();
-            case Action.Delete _, Action.Get _, Action.Increment _, Action.Elements _ -> null;
+            case Action.Delete _, Action.Get _, Action.Increment _, Action.ReadList _ -> null;
           };
       if (written != null && !seen.add(written)) {
         throw new IllegalArgumentException(key + " is given " + written + " twice");

@@ -19,7 +19,8 @@ public final class LinearizabilityChecker {
    * @param growth the factor by which the budget grows in each round
    */
   public record Budget(long firstSteps, int growth, int rounds) {
-    public static final Budget DEFAULT = new Budget(20_000, 10, 3);
+    public static final Budget DEFAULT =
+        new Budget(/* firstSteps= */ 20_000, /* growth= */ 10, /* rounds= */ 3);
 
     public Budget {
       if (firstSteps < 1 || growth < 2 || rounds < 1) {

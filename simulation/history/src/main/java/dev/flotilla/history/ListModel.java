@@ -18,8 +18,8 @@ final class ListModel implements Model<List<String>> {
   @Override
   public @Nullable List<String> applyCompleted(List<String> state, Action action, Answer answer) {
     return switch (answer) {
-      case Answer.Done _ -> applyIndeterminate(state, action);
-      case Answer.Listed listed when action instanceof Action.Elements ->
+      case Answer.Appended _ -> applyIndeterminate(state, action);
+      case Answer.Listed listed when action instanceof Action.ReadList ->
           listed.elements().equals(state) ? state : null;
       default -> throw Model.unexpected(action + " -> " + answer);
     };

@@ -49,7 +49,7 @@ sealed interface Model<S> permits RegisterModel, ListModel {
   static Model<?> of(Action action) {
     return switch (action) {
       case Action.Put _, Action.Delete _, Action.Get _, Action.Increment _ -> new RegisterModel();
-      case Action.Append _, Action.Elements _ -> new ListModel();
+      case Action.Append _, Action.ReadList _ -> new ListModel();
     };
   }
 

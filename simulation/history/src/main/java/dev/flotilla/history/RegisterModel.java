@@ -78,14 +78,14 @@ final class RegisterModel implements Model<RegisterModel.State> {
           };
       case Action.Increment increment ->
           switch (answer) {
-            case Answer.Incremented counted ->
-                counted.sum() == numericValue(state) + increment.delta()
-                        && counted.sum() >= increment.min()
+            case Answer.Incremented incremented ->
+                incremented.sum() == numericValue(state) + increment.delta()
+                        && incremented.sum() >= increment.min()
                     ? applyWrite(
                         state,
-                        Long.toString(counted.sum()),
+                        Long.toString(incremented.sum()),
                         Condition.NONE,
-                        new Answer.Written(counted.revision(), counted.existed()))
+                        new Answer.Written(incremented.revision(), incremented.existed()))
                     : null;
             case Answer.BelowMinimum refused ->
                 refused.value() == numericValue(state)
@@ -136,9 +136,9 @@ final class RegisterModel implements Model<RegisterModel.State> {
           case Answer.Written written -> written.revision();
           case Answer.ConditionFailed failed -> failed.revision();
           case Answer.Found found -> found.revision();
-          case Answer.Incremented counted -> counted.revision();
+          case Answer.Incremented incremented -> incremented.revision();
           case Answer.BelowMinimum refused -> refused.revision();
-          case Answer.Absent _, Answer.Done _, Answer.Listed _ -> 0;
+          case Answer.Absent _, Answer.Appended _, Answer.Listed _ -> 0;
         };
     return observed == 0 ? UNRANKED : observed; // an absent key shows no revision
   }

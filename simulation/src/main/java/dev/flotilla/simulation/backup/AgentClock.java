@@ -35,7 +35,7 @@ public final class AgentClock implements Clock {
 
   @Override
   public long wallMillis() {
-    world.marks().hitIf(offsetMillis != 0, CoverageMark.AGENT_READ_A_WRONG_CLOCK);
+    world.coverage().hitIf(offsetMillis != 0, CoverageMark.AGENT_READ_A_WRONG_CLOCK);
     return HostClock.wallMillisAt(world.timeline().nowNanos()) + offsetMillis;
   }
 }

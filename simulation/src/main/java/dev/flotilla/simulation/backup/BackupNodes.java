@@ -39,7 +39,7 @@ final class BackupNodes {
   private final SimulatedControlPlane controlPlane;
 
   /** The client whose numbered sequential writes reveal an inconsistent cut. */
-  private final WriteChain chain;
+  private final WriteChain sequentialWriter;
 
   private final SplittableRandom random;
   private final Map<Integer, Components> components = new TreeMap<>();
@@ -50,10 +50,10 @@ final class BackupNodes {
    */
   private final long maxSkewNanos;
 
-  BackupNodes(World world, SimulatedControlPlane controlPlane, WriteChain chain) {
+  BackupNodes(World world, SimulatedControlPlane controlPlane, WriteChain sequentialWriter) {
 
     this.controlPlane = controlPlane;
-    this.chain = chain;
+    this.sequentialWriter = sequentialWriter;
     this.random = world.randomStream(22_001, 0);
     this.maxSkewNanos = 4_000_000L * (2 + random.nextInt(3));
     world.onStart(host -> host.withoutDiskFaults(() -> onNodeStarted(host)));
@@ -63,7 +63,7 @@ final class BackupNodes {
     RouterProcess process = Objects.requireNonNull(host.router());
     CutCoordinator coordinator =
         new CutCoordinator(
-            Topology.META,
+            Topology.METADATA_GROUP,
             new SimulatedCutCalls(process),
             StateStore.backedBy(process.metaStore()),
             process.environment());
@@ -110,7 +110,7 @@ final class BackupNodes {
       // A request with a time limit of 0 holds back no writes. During any other, write at full
       // speed.
       if (request.getLimitMillis() > 0) {
-        chain.speedUp(maxSkewNanos * 3 / 2);
+        sequentialWriter.speedUp(maxSkewNanos * 3 / 2);
       }
       return call(node, backup -> backup.hold(request));
     }
@@ -129,7 +129,7 @@ final class BackupNodes {
           () -> {
             var _ =
                 controlPlane
-                    .calls(caller)
+                    .nodeCalls(caller)
                     .<T>call(
                         node,
                         (runtime, reply) -> {

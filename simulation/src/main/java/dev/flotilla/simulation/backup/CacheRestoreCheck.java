@@ -60,7 +60,7 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
         new CacheEvents() {
           @Override
           public void onGroupInvalidated() {
-            world.marks().hit(CoverageMark.CACHE_EMPTIED_BY_RESTORE);
+            world.coverage().hit(CoverageMark.CACHE_EMPTIED_BY_RESTORE);
           }
         };
     RouterEnvironment loop = new RouterEnvironment(() -> 0, timer, world.randomStream(26_200, 0));
@@ -83,9 +83,9 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
     restores++;
     BitSet mismatches = new BitSet();
     for (Write write : writes) {
-      mismatches.set(write.number(), !write.isInKeyspace());
+      mismatches.set(write.number(), !write.isInEtcdKeyspace());
       var _ =
-          write.isInKeyspace()
+          write.isInEtcdKeyspace()
               || cache.read(
                   new Lookup(List.of(write.key()), true) {
                     @Override

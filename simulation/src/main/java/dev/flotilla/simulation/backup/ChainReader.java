@@ -22,7 +22,7 @@ final class ChainReader {
    * key's slot.
    */
   static Optional<Boolean> contains(StateMachine machine, Write write) {
-    if (write.isInKeyspace()) {
+    if (write.isInEtcdKeyspace()) {
       var range = RangeRequest.newBuilder().setKey(write.key());
       byte[] query =
           dev.flotilla.proto.mvcc.v1.Query.newBuilder().setRange(range).build().toByteArray();

@@ -3,7 +3,7 @@ package dev.flotilla.simulation.backup;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
 import dev.flotilla.backup.archive.ManifestObjects;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.storage.MemoryTarget;
@@ -47,7 +47,8 @@ public final class CheckedTarget implements Target {
   private final MemoryTarget objects = new MemoryTarget();
 
   /** A view of the stored backups that bypasses fault injection. */
-  private final Archive archive = new Archive(new ObjectStore(objects, null), ParallelWork.SERIAL);
+  private final Archive archive =
+      new Archive(new ObjectStore(objects, null), OrderedExecutor.SERIAL);
 
   /** The original contents of the currently corrupted objects, by name. */
   private final SortedMap<String, byte[]> originals = new TreeMap<>();
@@ -107,7 +108,7 @@ public final class CheckedTarget implements Target {
       if (originals.putIfAbsent(name, content.clone()) == null) {
         content[content.length / 2] ^= 1;
         objects.put(name, content);
-        world.marks().hit(CoverageMark.BACKUP_DAMAGED);
+        world.coverage().hit(CoverageMark.BACKUP_DAMAGED);
       }
     }
   }
@@ -122,7 +123,7 @@ public final class CheckedTarget implements Target {
 
   private void requireReachable() throws IOException {
     if (down) {
-      world.marks().hit(CoverageMark.TARGET_DOWN);
+      world.coverage().hit(CoverageMark.TARGET_DOWN);
       throw new IOException("connection refused");
     }
   }
@@ -146,7 +147,7 @@ public final class CheckedTarget implements Target {
     boolean isManifest = name.startsWith(ObjectNames.backups(generation));
     originals.remove(name);
     if (deleted && isManifest) {
-      world.marks().hit(CoverageMark.BACKUP_PRUNED);
+      world.coverage().hit(CoverageMark.BACKUP_PRUNED);
       onPruned.accept(name.substring(name.lastIndexOf('/') + 1));
       if (!hasIntactBackup(generation)) {
         throw new Violation("a whole backup remains", "none is left after deleting " + name);
@@ -175,7 +176,7 @@ public final class CheckedTarget implements Target {
               "%s lacks %s after %s".formatted(backup.getId(), object.getName(), write));
         }
         String first = firstBackupByObject.computeIfAbsent(object.getName(), _ -> backup.getId());
-        world.marks().hitIf(!first.equals(backup.getId()), CoverageMark.OBJECT_SHARED);
+        world.coverage().hitIf(!first.equals(backup.getId()), CoverageMark.OBJECT_SHARED);
       }
     }
   }

@@ -35,9 +35,9 @@ public final class RecoveryCheck {
   private final World world;
   private final List<Consumer<List<Host>>> scheduledChecks = new ArrayList<>();
 
-  RecoveryCheck(World world, WriteChain chain) {
+  RecoveryCheck(World world, WriteChain sequentialWriter) {
     this.world = world;
-    chain.onAcked(this::onWriteAcked);
+    sequentialWriter.onAcked(this::onWriteAcked);
   }
 
   /**
@@ -87,7 +87,7 @@ public final class RecoveryCheck {
         GroupSpec.newBuilder()
             .setId(copy.getGroup())
             .setName("g" + copy.getGroup())
-            .setKind(write.isInKeyspace() ? GroupKind.GROUP_KIND_MVCC : GroupKind.GROUP_KIND_KV)
+            .setKind(write.isInEtcdKeyspace() ? GroupKind.GROUP_KIND_MVCC : GroupKind.GROUP_KIND_KV)
             .build();
     try (Replay replay =
         log.replay(group, Workspace.inMemory(new SimulatedDisk()), ProgressMeter.silent())) {
@@ -96,9 +96,9 @@ public final class RecoveryCheck {
             "a recovery keeps what the survivor has acknowledged",
             "%s of g%d lacks %s".formatted(log.description(), copy.getGroup(), write));
       }
-      world.marks().hit(CoverageMark.SURVIVOR_RECOVERED);
+      world.coverage().hit(CoverageMark.SURVIVOR_RECOVERED);
       world
-          .marks()
+          .coverage()
           .hitIf(
               log.committed().getIndex() < log.end().getIndex(),
               CoverageMark.UNCOMMITTED_ENTRY_RECOVERED);

@@ -107,7 +107,7 @@ final class RestoreCheck {
     this.archive = archive;
     this.logs = logs;
     this.writes = writes;
-    this.cache = world.hasCaches() ? new CacheRestoreCheck(world) : null;
+    this.cache = world.hasReadCaches() ? new CacheRestoreCheck(world) : null;
     this.random = world.randomStream(22_003, 0);
     // The restore uses the true time, which is behind the node clocks that faults have set ahead.
     this.nowMicros = HostClock.wallMillisAt(world.timeline().nowNanos()) * 1_000;
@@ -128,12 +128,12 @@ final class RestoreCheck {
       long cutMillis = taken.cut().getLabelMillis();
       BitSet found;
       if (archived.remove(CutFormat.toArchivedCut(taken.cut()))) {
-        world.marks().hit(CoverageMark.CUT_RESTORED_FROM_ARCHIVE);
+        world.coverage().hit(CoverageMark.CUT_RESTORED_FROM_ARCHIVE);
         found =
             restore(
                 archive.choose(new RestoreGoal.Label(cutMillis), generations), taken, workspace);
       } else {
-        world.marks().hit(CoverageMark.CUT_RESTORED_FROM_LOGS);
+        world.coverage().hit(CoverageMark.CUT_RESTORED_FROM_LOGS);
         found = rebuild(replay(taken.cut(), workspace), cutMillis, taken, workspace);
       }
       checkPrefix(taken, found);
@@ -146,7 +146,7 @@ final class RestoreCheck {
         != writes.size()) {
       throw new Violation("the end of the archive has all that was archived", end.cut().toString());
     }
-    world.marks().hit(CoverageMark.END_RESTORED);
+    world.coverage().hit(CoverageMark.END_RESTORED);
   }
 
   /**
@@ -162,7 +162,7 @@ final class RestoreCheck {
   private BitSet restore(RestorePoint point, @Nullable TakenCut cut, Workspace workspace)
       throws IOException {
     world
-        .marks()
+        .coverage()
         .hitIf(
             point.groups().stream().anyMatch(group -> group.getIndex() == 0),
             CoverageMark.ADDED_GROUP_RESTORED_FROM_ITS_LOG);
@@ -197,15 +197,15 @@ final class RestoreCheck {
     int count = 1 + random.nextInt(4);
     List<KvCopy> sharded =
         oldGroups.stream().filter(Replay::isKv).map(it -> new KvCopy(it.engine())).toList();
-    world.marks().hitIf(sharded.size() != count, CoverageMark.RESTORED_INTO_OTHER_GROUPS);
+    world.coverage().hitIf(sharded.size() != count, CoverageMark.RESTORED_INTO_OTHER_GROUPS);
     world
-        .marks()
+        .coverage()
         .hitIf(
             sharded.stream().anyMatch(it -> !it.frozenSlots().isEmpty()),
             // Slots are frozen during the final handover of a migration.
             CoverageMark.CUT_WITH_FROZEN_SLOTS);
     world
-        .marks()
+        .coverage()
         .hitIf(sharded.stream().anyMatch(it -> it.lockedKeys() > 0), CoverageMark.CUT_WITH_LOCKS);
     ClusterState state = initialStates.computeIfAbsent(count, RestoreCheck::clusterOf);
     nowMicros += MICROS_BETWEEN_RESTORES;
@@ -227,7 +227,7 @@ final class RestoreCheck {
         write ->
             Objects.requireNonNull(
                 machines.get(
-                    write.isInKeyspace()
+                    write.isInEtcdKeyspace()
                         ? Topology.KEYSPACE
                         : state.slots().groupOf(Slots.of(write.key().toByteArray()))));
     BitSet found = new BitSet();
@@ -244,7 +244,7 @@ final class RestoreCheck {
     if (transactions != null && cut != null) {
       new RestoredTransactionCheck(
               transactions,
-              world.marks(),
+              world.coverage(),
               slot -> Objects.requireNonNull(machines.get(state.slots().groupOf(slot))))
           .check(cut, machines.headMap(Topology.KEYSPACE).values());
     }
@@ -273,7 +273,7 @@ final class RestoreCheck {
     if (result.getStatus() != Status.STATUS_FENCED) {
       throw new Violation("a restore removes every primary lock", Protobufs.oneLine(result));
     }
-    world.marks().hit(CoverageMark.LARGE_COMMIT_REFUSED_AFTER_RESTORE);
+    world.coverage().hit(CoverageMark.LARGE_COMMIT_REFUSED_AFTER_RESTORE);
   }
 
   private static Optional<ByteString> quotasIn(List<Replay> oldGroups) {
@@ -287,7 +287,7 @@ final class RestoreCheck {
       ByteString list, RestoredCluster cluster, Collection<StateMachine> groups) {
     Optional<ByteString> restored =
         cluster.groups().stream()
-            .filter(group -> group.layout().getId() == Topology.META)
+            .filter(group -> group.layout().getId() == Topology.METADATA_GROUP)
             .findFirst()
             .flatMap(meta -> MvccRestore.valueOf(meta.engine(), StateKeys.QUOTAS));
     if (!restored.equals(Optional.of(list))) {
@@ -296,17 +296,18 @@ final class RestoreCheck {
     List<Quota> quotas = Protobufs.parse(QuotaList.parser(), list).getQuotasList();
     // The origin is the log position at which all restored groups start.
     QuotaChecks.requireCountedAfterRestore(quotas, cluster.origin().index(), groups);
-    world.marks().hitIf(!quotas.isEmpty(), CoverageMark.QUOTA_RESTORED);
+    world.coverage().hitIf(!quotas.isEmpty(), CoverageMark.QUOTA_RESTORED);
   }
 
   private static ClusterState clusterOf(int shardedGroups) {
     SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     IntStream.concat(
-            IntStream.rangeClosed(1, shardedGroups), IntStream.of(Topology.KEYSPACE, Topology.META))
+            IntStream.rangeClosed(1, shardedGroups),
+            IntStream.of(Topology.KEYSPACE, Topology.METADATA_GROUP))
         .forEach(group -> groups.put(group, new TreeSet<>(List.of(1))));
     Topology topology = new Topology(1, groups, 0);
     return new InitialClusterState(
-            topology.layout(), topology.ring(), KvSettings.DEFAULT.toProto(), List.of())
+            topology.layout(), topology.ringGroups(), KvSettings.DEFAULT.toProto(), List.of())
         .state();
   }
 
@@ -350,7 +351,7 @@ final class RestoreCheck {
 
   /** Writes the key again, and returns its new revision. */
   private static long rewrite(StateMachine machine, Write write) {
-    if (write.isInKeyspace()) {
+    if (write.isInEtcdKeyspace()) {
       return applyMvcc(
               machine, MvccRequests.txn(MvccRequests.put(write.key().toStringUtf8(), "new")))
           .getRevision();

@@ -33,7 +33,7 @@ record RestoredTransactionCheck(
   /** The maximum number of Commits that are resent after the restore. */
   private static final int LATE_COMMITS = 12;
 
-  private static final int MAX_COUNTER_BYTES = 20;
+  private static final int MAX_BALANCE_BYTES = 20;
 
   void check(TakenCut cut, Collection<StateMachine> groups) {
     groups.forEach(
@@ -65,7 +65,7 @@ record RestoredTransactionCheck(
 
   private String valueOf(String name) {
     ByteString key = ByteString.copyFromUtf8(name);
-    Get.Builder get = Get.newBuilder().setKey(key).setMaxValueBytes(MAX_COUNTER_BYTES);
+    Get.Builder get = Get.newBuilder().setKey(key).setMaxValueBytes(MAX_BALANCE_BYTES);
     byte[] query = Query.newBuilder().setGet(get).build().toByteArray();
     byte[] response = owner.apply(Slots.of(key.toByteArray())).query(query, 0);
     return Protobufs.parse(QueryResult.parser(), response).getValue().toStringUtf8();

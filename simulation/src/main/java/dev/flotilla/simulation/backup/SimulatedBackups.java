@@ -2,7 +2,7 @@ package dev.flotilla.simulation.backup;
 
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.format.ObjectNames;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.progress.ProgressMeter;
@@ -42,7 +42,7 @@ public final class SimulatedBackups {
   private static final long POLL_NANOS = 100_000_000L;
 
   private final World world;
-  private final WriteChain chain;
+  private final WriteChain sequentialWriter;
   private final @Nullable TxnWorkload transactions;
   private final @Nullable RedisWorkload redis;
   private final CommittedLogs logs = new CommittedLogs();
@@ -80,13 +80,16 @@ public final class SimulatedBackups {
     this.redis = redis;
     this.transactions = transactions;
     this.world = world;
-    this.chain = new WriteChain(world);
+    this.sequentialWriter = new WriteChain(world);
     this.source =
         new SimulatedSource(
-            world, controlPlane, metaChecker, new BackupNodes(world, controlPlane, chain));
+            world,
+            controlPlane,
+            metaChecker,
+            new BackupNodes(world, controlPlane, sequentialWriter));
     this.clock = new AgentClock(world);
     this.target = new CheckedTarget(world, this::checkRetention);
-    this.recovery = new RecoveryCheck(world, chain);
+    this.recovery = new RecoveryCheck(world, sequentialWriter);
     this.random = world.randomStream(22_004, 0);
     // Arguments: backup interval, retention, cut interval, pruning interval, spool size, and
     // whether a backup verifies the objects that it shares with earlier ones.
@@ -100,8 +103,8 @@ public final class SimulatedBackups {
             random.nextBoolean());
   }
 
-  public WriteChain chain() {
-    return chain;
+  public WriteChain sequentialWriter() {
+    return sequentialWriter;
   }
 
   public AgentClock clock() {
@@ -184,25 +187,25 @@ public final class SimulatedBackups {
       }
       restartLater();
     } catch (CheckedTarget.AgentKilled _) {
-      world.marks().hit(CoverageMark.AGENT_KILLED);
+      world.coverage().hit(CoverageMark.AGENT_KILLED);
       spool = random.nextBoolean() ? spool : new MemoryTarget();
       restartLater();
     }
   }
 
   private void start() throws IOException {
-    Archive archive = new Archive(new ObjectStore(target, null), ParallelWork.SERIAL);
+    Archive archive = new Archive(new ObjectStore(target, null), OrderedExecutor.SERIAL);
     tasks =
         new ArchiveService(
                 WriterSession.open(source, archive, "agent", clock),
-                ParallelWork.SERIAL,
+                OrderedExecutor.SERIAL,
                 spool,
                 settings,
                 clock,
                 ProgressMeter.silent(),
                 line -> {
-                  world.trace().note(0, line);
-                  world.marks().hitIf(line.contains("has a gap"), CoverageMark.GAP_IN_ARCHIVE);
+                  world.trace().message(0, line);
+                  world.coverage().hitIf(line.contains("has a gap"), CoverageMark.GAP_IN_ARCHIVE);
                 })
             .tasks();
     dueNanos = new long[tasks.size()];
@@ -227,7 +230,8 @@ public final class SimulatedBackups {
         runUntil(world.timeline().nowNanos() + POLL_NANOS, runCluster);
       }
       if (world.violation() == null) {
-        new RestoreCheck(world, target.archive(), logs, chain.writes(), transactions, redis)
+        new RestoreCheck(
+                world, target.archive(), logs, sequentialWriter.writes(), transactions, redis)
             .check(source.cuts());
       }
     } catch (IOException e) {
@@ -240,7 +244,7 @@ public final class SimulatedBackups {
    * restore a cut that began after the last write.
    */
   private boolean hasCaughtUp() throws IOException {
-    long lastNanos = chain.writes().getLast().ackedNanos();
+    long lastNanos = sequentialWriter.writes().getLast().ackedNanos();
     long newestMillis =
         target.archive().generations().stream().mapToLong(Generation::newestMillis).max().orElse(0);
     return source.cuts().stream()

@@ -116,14 +116,15 @@ final class SimulatedSource implements ClusterSource {
     return ClusterLayout.newBuilder()
         .setClusterId(World.CLUSTER)
         .addAllGroups(state().groups().values())
-        .setLevel(ClusterLevel.newBuilder().setLevel(state().level()))
+        .setLevel(ClusterLevel.newBuilder().setLevel(state().featureLevel()))
         .build();
   }
 
   @Override
-  public RecordReply record() throws SourceException {
+  public RecordReply readBackupRecord() throws SourceException {
     long millis =
-        withRetries(() -> call(metaLeader(), host -> host.runtime().backup().timeOf(Topology.META)))
+        withRetries(() ->
+                call(metaLeader(), host -> host.runtime().backup().timeOf(Topology.METADATA_GROUP)))
             .orElseThrow(() -> unavailable("the replica of meta has moved"))
             .millis();
     metaMillis = Math.max(metaMillis, millis);
@@ -131,7 +132,7 @@ final class SimulatedSource implements ClusterSource {
   }
 
   @Override
-  public WriterLease acquire(String target, String name, Duration ttl) {
+  public WriterLease acquireWriterLease(String target, String name, Duration ttl) {
     // There is only one agent, so it can use the same writer token after every restart.
     UpdateRecordRequest.Builder request =
         UpdateRecordRequest.newBuilder()
@@ -188,7 +189,7 @@ final class SimulatedSource implements ClusterSource {
   }
 
   @Override
-  public Cut cut() throws SourceException {
+  public Cut takeCut() throws SourceException {
     return withRetries(() -> {
       long beganNanos = world.timeline().nowNanos();
       Cut cut = call(metaLeader(), nodes::takeCut);
@@ -202,7 +203,7 @@ final class SimulatedSource implements ClusterSource {
               .mapToLong(leader -> leader.clock().wallMillis())
               .summaryStatistics();
       world
-          .marks()
+          .coverage()
           .hitIf(
               clocks.getMax() - clocks.getMin() > Duration.ofMinutes(59).toMillis(),
               CoverageMark.CUT_WITH_CLOCKS_AN_HOUR_APART);
@@ -212,8 +213,8 @@ final class SimulatedSource implements ClusterSource {
 
   /** Returns a random node that believes it leads the metadata group, possibly a deposed leader. */
   private Host metaLeader() throws SourceException {
-    return replicasOf(Topology.META).stream()
-        .filter(host -> leads(host, Topology.META))
+    return replicasOf(Topology.METADATA_GROUP).stream()
+        .filter(host -> leads(host, Topology.METADATA_GROUP))
         .findFirst()
         .orElseThrow(() -> unavailable("meta has no leader"));
   }
@@ -380,7 +381,7 @@ final class SimulatedSource implements ClusterSource {
   private <T> T call(Host host, Handler<T> handler) throws SourceException {
     CompletableFuture<Optional<CompletableFuture<T>>> response =
         controlPlane
-            .calls(world.balancers().getLast().process())
+            .nodeCalls(world.balancers().getLast().process())
             .call(
                 host.id(), (_, reply) -> host.withoutDiskFaults(() -> serve(host, handler, reply)));
     await(response, CALL_TIMEOUT_NANOS);
@@ -406,7 +407,7 @@ final class SimulatedSource implements ClusterSource {
 
   private SourceException translate(Throwable failure) {
     // Count the failed ("void") attempts to take a cut.
-    world.marks().hitIf(failure instanceof CutFailedException, CoverageMark.CUT_VOID);
+    world.coverage().hitIf(failure instanceof CutFailedException, CoverageMark.CUT_VOID);
     Reason reason =
         failure instanceof BackupRefusedException refused
             ? switch (refused.reason()) {

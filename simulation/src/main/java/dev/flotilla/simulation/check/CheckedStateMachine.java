@@ -23,7 +23,7 @@ import java.util.function.LongSupplier;
 record CheckedStateMachine(
     int node, StateMachine machine, ApplyChecker checker, LongSupplier maxClockMillis, World world)
     implements StateMachine {
-  private static final int ENTRIES_PER_COUNTER_AUDIT = 64;
+  private static final int ENTRIES_PER_KEY_COUNT_AUDIT = 64;
 
   private record State(AppliedPosition applied, long clockMillis, long hash) {}
 
@@ -43,7 +43,7 @@ record CheckedStateMachine(
     try {
       results = machine.apply(entries);
     } catch (NoSpaceException e) {
-      world.marks().hit(CoverageMark.NO_ROOM_TO_APPLY);
+      world.coverage().hit(CoverageMark.NO_ROOM_TO_APPLY);
       world.check(() -> checkUnchanged(before));
       throw e;
     }
@@ -66,13 +66,13 @@ record CheckedStateMachine(
       if (entries.stream().anyMatch(entry -> !entry.fromClients())) {
         QuotaChecks.requireCorrectUsage(machine, "n" + node + " at " + machine.applied());
       }
-      if (entries.stream().anyMatch(entry -> entry.index() % ENTRIES_PER_COUNTER_AUDIT == 0)) {
+      if (entries.stream().anyMatch(entry -> entry.index() % ENTRIES_PER_KEY_COUNT_AUDIT == 0)) {
         StateAudits.requireCorrectKeyCounts(machine, "n" + node + " at " + machine.applied());
         // A multi-step transaction stages a Redis collection's B+tree pages before it commits.
         // Those pages are gone by the end of a run, so the audit for orphaned pages must also
         // happen during the run.
         if (machine instanceof KvStateMachine
-            && world.marks().count(CoverageMark.NEW_PAGES_STAGED) > 0) {
+            && world.coverage().count(CoverageMark.NEW_PAGES_STAGED) > 0) {
           StateAudits.requireConsistent(machine, "n" + node + " at " + machine.applied());
         }
       }
@@ -177,7 +177,7 @@ record CheckedStateMachine(
       }
       StateAudits.requireCorrectKeyCounts(machine, "n" + node + " by a snapshot");
       boolean hasQuota = QuotaChecks.requireCorrectUsage(machine, "n" + node + " by a snapshot");
-      world.marks().hitIf(hasQuota, CoverageMark.QUOTA_IN_SNAPSHOT);
+      world.coverage().hitIf(hasQuota, CoverageMark.QUOTA_IN_SNAPSHOT);
       checker.checkState(node, machine.applied(), machine.stateHash());
     });
   }

@@ -47,7 +47,7 @@ public record HealthChecker(World world, NodeConditions conditions) {
   }
 
   private static HealthMark healthOf(ClusterState state, int node) {
-    return state.health().getOrDefault(node, HealthMark.getDefaultInstance());
+    return state.healthMarks().getOrDefault(node, HealthMark.getDefaultInstance());
   }
 
   static boolean isDegraded(ClusterState state, int node) {
@@ -55,8 +55,8 @@ public record HealthChecker(World world, NodeConditions conditions) {
   }
 
   private void checkLiveness(int node, Liveness previous, Liveness current) {
-    world.trace().note(0, "n" + node + " " + current);
-    CoverageMarks marks = world.marks();
+    world.trace().message(0, "n" + node + " " + current);
+    CoverageMarks marks = world.coverage();
     marks.hitIf(current == Liveness.LIVENESS_SUSPECT, CoverageMark.NODE_SUSPECT);
     marks.hitIf(
         previous == Liveness.LIVENESS_DEAD && current == Liveness.LIVENESS_ALIVE,
@@ -71,12 +71,12 @@ public record HealthChecker(World world, NodeConditions conditions) {
   }
 
   private void checkDegradedHadFault(int node, HealthMark mark) {
-    world.trace().note(0, "n" + node + " is degraded: " + mark.getReason());
+    world.trace().message(0, "n" + node + " is degraded: " + mark.getReason());
     switch (mark.getSymptom()) {
-      case SYMPTOM_SLOW_FSYNC -> world.marks().hit(CoverageMark.DEGRADED_FOR_ITS_DISK);
-      case SYMPTOM_PROCESS_PAUSES -> world.marks().hit(CoverageMark.DEGRADED_FOR_PAUSES);
-      case SYMPTOM_PACKET_LOSS -> world.marks().hit(CoverageMark.DEGRADED_FOR_PACKET_LOSS);
-      case SYMPTOM_NO_BALANCER -> world.marks().hit(CoverageMark.DEGRADED_WITHOUT_BALANCERS);
+      case SYMPTOM_SLOW_FSYNC -> world.coverage().hit(CoverageMark.DEGRADED_FOR_ITS_DISK);
+      case SYMPTOM_PROCESS_PAUSES -> world.coverage().hit(CoverageMark.DEGRADED_FOR_PAUSES);
+      case SYMPTOM_PACKET_LOSS -> world.coverage().hit(CoverageMark.DEGRADED_FOR_PACKET_LOSS);
+      case SYMPTOM_NO_BALANCER -> world.coverage().hit(CoverageMark.DEGRADED_WITHOUT_BALANCERS);
       default -> {}
     }
     long atNanos = HostClock.timelineNanos(mark.getDegradedSinceMillis());
@@ -103,7 +103,7 @@ public record HealthChecker(World world, NodeConditions conditions) {
    * changing, because it may have gained a degraded voter after the decision to mark this node.
    */
   private static void checkMinority(int node, ClusterState before, ClusterState after) {
-    for (GroupSpec spec : after.specs().values()) {
+    for (GroupSpec spec : after.groupSpecs().values()) {
       List<Integer> voters =
           after.members(spec.getId()).stream()
               .filter(Member::getVoter)

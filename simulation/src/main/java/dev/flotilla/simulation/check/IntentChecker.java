@@ -85,7 +85,7 @@ final class IntentChecker {
   }
 
   private final CoverageMarks marks;
-  private final SlotOwnership owners;
+  private final SlotOwnership slotOwnership;
 
   /**
    * Tests whether a key is locked by an ordinary transaction, which locks its keys with one Prepare
@@ -100,9 +100,10 @@ final class IntentChecker {
   /** The highest revision at which a large transaction has read each key. */
   private final Map<ByteString, Long> revisions = new HashMap<>();
 
-  IntentChecker(CoverageMarks marks, SlotOwnership owners, Predicate<ByteString> hasOrdinaryLock) {
+  IntentChecker(
+      CoverageMarks marks, SlotOwnership slotOwnership, Predicate<ByteString> hasOrdinaryLock) {
     this.marks = marks;
-    this.owners = owners;
+    this.slotOwnership = slotOwnership;
     this.hasOrdinaryLock = hasOrdinaryLock;
   }
 
@@ -146,7 +147,7 @@ final class IntentChecker {
     marks.hitIf(step.result().getMustAbort(), CoverageMark.YOUNGER_ATTEMPT_DIED);
     for (int i = 0; i < large.getOpsCount(); i++) {
       ByteString key = CommandOperation.of(large.getOps(i)).key(large.getOps(i));
-      owners.checkResponse(step.group(), step.index(), Slots.of(key), Status.STATUS_OK);
+      slotOwnership.checkResponse(step.group(), step.index(), Slots.of(key), Status.STATUS_OK);
       Header header = header(large.getAttempt(), Slots.of(key));
       if (large.getKind() == LargeStep.Kind.KIND_LOCK) {
         if (header != null) {
@@ -171,10 +172,10 @@ final class IntentChecker {
   }
 
   private Header getOrCreateHeader(AppliedStep step, HeaderId headerId, SlotLock acquired) {
-    owners.checkResponse(step.group(), step.index(), headerId.slot, Status.STATUS_OK);
+    slotOwnership.checkResponse(step.group(), step.index(), headerId.slot, Status.STATUS_OK);
     Header header = headers.get(headerId);
     if (header == null) {
-      owners.recordRevision(step.group(), headerId.slot, acquired.getNumber());
+      slotOwnership.recordRevision(step.group(), headerId.slot, acquired.getNumber());
       marks.hitIf(applied.contains(headerId), CoverageMark.LATE_STEP_CREATED_HEADER);
       header = new Header(step.group(), acquired.getNumber());
       headers.put(headerId, header);
@@ -312,15 +313,15 @@ final class IntentChecker {
       throw new Violation(
           "a large transaction never waits for itself", result.getLocked().getKey().toStringUtf8());
     }
-    CommandResult answer = result.getEvaluated();
-    for (int i = 0; i < answer.getResultsCount(); i++) {
+    CommandResult readResults = result.getEvaluated();
+    for (int i = 0; i < readResults.getResultsCount(); i++) {
       ByteString key = snapshot.getPart().getOps(i).getRead().getKey();
       if (RedisKeys.ALL_DATABASES.contains(key)
           && !grants.contains(new Grant(snapshot.getOwner().getRandom(), key))) {
         throw new Violation(
             "a large transaction locks a key before it reads it", key.toStringUtf8());
       }
-      long revision = answer.getResults(i).getChangeRevision();
+      long revision = readResults.getResults(i).getChangeRevision();
       if (revision != 0 && revisions.merge(key, revision, Math::max) > revision) {
         throw new Violation(
             "a key's revision never goes back", key.toStringUtf8() + " is at " + revision);

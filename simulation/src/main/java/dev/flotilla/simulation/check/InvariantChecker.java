@@ -90,7 +90,7 @@ public final class InvariantChecker implements RunObserver {
     this.world = world;
     this.plan = world.plan();
     this.commands = commands;
-    this.marks = world.marks();
+    this.marks = world.coverage();
     this.rollCalls = new RollCallChecker(world);
   }
 
@@ -149,22 +149,22 @@ public final class InvariantChecker implements RunObserver {
   }
 
   @Override
-  public void onEnded(Host host, String how) {
+  public void onEnded(Host host, String cause) {
     for (int group : host.groups()) {
       logs(group).forget(host.id());
       replica(host.id(), group).open = false;
     }
     marks.hitIf(
-        how.startsWith("could not start") && host.isDamaged(),
+        cause.startsWith("could not start") && host.isDamaged(),
         CoverageMark.DAMAGE_REFUSED_AT_START);
-    marks.hitIf(how.startsWith("power"), CoverageMark.POWER_LOST);
-    marks.hitIf(how.startsWith("power cut inside"), CoverageMark.POWER_CUT_INSIDE_A_PASS);
+    marks.hitIf(cause.startsWith("power"), CoverageMark.POWER_LOST);
+    marks.hitIf(cause.startsWith("power cut inside"), CoverageMark.POWER_CUT_INSIDE_A_PASS);
     marks.hitIf(world.hosts().stream().noneMatch(Host::isUp), CoverageMark.ALL_NODES_DOWN);
-    if (how.startsWith("could not start")) {
+    if (cause.startsWith("could not start")) {
       marks.hit(CoverageMark.START_FAILED);
       if (!host.hasStorageFault() && !host.isDamaged()) {
         world.report(
-            new Violation("a node can start from what it left", "n" + host.id() + " " + how));
+            new Violation("a node can start from what it left", "n" + host.id() + " " + cause));
       }
     }
     Host.Exit exit = host.exit();
@@ -192,7 +192,7 @@ public final class InvariantChecker implements RunObserver {
         check(host, group, view);
         if (thread.equals(Host.LOOP)) {
           replica.quorumContact.check(view.status());
-          replica.rounds.checkLease(host.id(), view.status(), host.clock().nanoTime());
+          replica.heartbeatRounds.checkLease(host.id(), view.status(), host.clock().nanoTime());
         }
       } else if (replica.open) {
         replica.onClosed();
@@ -202,7 +202,7 @@ public final class InvariantChecker implements RunObserver {
     if (host.isDamaged() && hasRejoined(host)) {
       host.setDamaged(false);
       marks.hit(CoverageMark.DAMAGED_REPLICA_WHOLE_AGAIN);
-      world.trace().note(host.id(), "whole again");
+      world.trace().message(host.id(), "whole again");
     }
     if (passes % PASSES_PER_BOUNDS_CHECK == 0) {
       checkBounds(host);
@@ -238,7 +238,7 @@ public final class InvariantChecker implements RunObserver {
     boolean isLeader = status.role() == Role.LEADER;
     logs(group).check(node, view, index -> replica.durability.onTruncatedAfter(index, view));
     checksums.check(node, group, status);
-    StateMachine machine = isLeader && world.hasCaches() ? host.stateMachine(group) : null;
+    StateMachine machine = isLeader && world.hasReadCaches() ? host.stateMachine(group) : null;
     if (machine != null) {
       rollCalls.recordCommit(group, machine.applied().index(), status.term());
     }
@@ -315,7 +315,7 @@ public final class InvariantChecker implements RunObserver {
       }
       case HEARTBEAT -> {
         logs(group).leads(node, message.getTerm());
-        replica.rounds.onSent(
+        replica.heartbeatRounds.onSent(
             message.getTerm(), message.getHeartbeat().getRound(), host.clock().nanoTime());
       }
       case TIMEOUT_NOW -> {
@@ -364,7 +364,7 @@ public final class InvariantChecker implements RunObserver {
       ReplicaChecks replica = replica(host.id(), message.getGroup());
       if (message.hasHeartbeatReply()) {
         long round = message.getHeartbeatReply().getRound();
-        replica.rounds.onReply(message.getFrom(), message.getTerm(), round);
+        replica.heartbeatRounds.onReply(message.getFrom(), message.getTerm(), round);
       }
       if (message.hasVoteReply() && message.getVoteReply().getGranted()) {
         replica.election.onVoteGranted(
@@ -421,7 +421,7 @@ public final class InvariantChecker implements RunObserver {
     return new ReadArrival(
         logs(group).committedIndex(),
         term,
-        replica(host.id(), group).rounds.lastRoundOf(term),
+        replica(host.id(), group).heartbeatRounds.lastRoundOf(term),
         view == null ? 0 : view.status().membershipIndex());
   }
 
@@ -436,7 +436,7 @@ public final class InvariantChecker implements RunObserver {
     }
     ReplicaView view = host.view(group);
     if (view != null && !plan.raft().leaseReads()) {
-      replica(host.id(), group).rounds.checkRead(arrival, host.id(), view.status());
+      replica(host.id(), group).heartbeatRounds.checkRead(arrival, host.id(), view.status());
     }
   }
 
@@ -445,8 +445,9 @@ public final class InvariantChecker implements RunObserver {
     return rollCalls.onArrival(host, group);
   }
 
-  private boolean isSampled(long purpose) {
-    return DeterministicRandom.below(world.random().longAt(purpose, samples++), IMAGE_SAMPLE_RATE)
+  private boolean isSampled(long randomStreamId) {
+    return DeterministicRandom.below(
+            world.random().longAt(randomStreamId, samples++), IMAGE_SAMPLE_RATE)
         == 0;
   }
 

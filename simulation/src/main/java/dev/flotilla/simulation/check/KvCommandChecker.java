@@ -37,7 +37,7 @@ import java.util.List;
 public final class KvCommandChecker implements CommandChecker {
   private final int group;
   private final CoverageMarks marks;
-  private final SlotOwnership owners;
+  private final SlotOwnership slotOwnership;
   private final KeyHistory history;
   private final TxnChecker transactions;
   private long clockMillis;
@@ -49,14 +49,14 @@ public final class KvCommandChecker implements CommandChecker {
   public KvCommandChecker(
       int group,
       CoverageMarks marks,
-      SlotOwnership owners,
+      SlotOwnership slotOwnership,
       KeyHistory history,
       TxnChecker transactions) {
     this.transactions = transactions;
     this.history = history;
     this.group = group;
     this.marks = marks;
-    this.owners = owners;
+    this.slotOwnership = slotOwnership;
   }
 
   @Override
@@ -71,7 +71,7 @@ public final class KvCommandChecker implements CommandChecker {
         checkEviction(
             entry.index(), quotaCommand.getEvict(), parse(QuotaResult.parser(), results.get(i)));
       } else if (!entry.fromClients() && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
-        owners.checkMoveStep(
+        slotOwnership.checkMoveStep(
             group,
             entry.index(),
             parse(MoveCommand.parser(), bytes),
@@ -99,7 +99,7 @@ public final class KvCommandChecker implements CommandChecker {
         throw new Violation(
             QuotaChecks.EVICTION_RULE, "g%d at %d: %s".formatted(group, index, key.toStringUtf8()));
       }
-      owners.checkResponse(group, index, Slots.of(key), Status.STATUS_OK);
+      slotOwnership.checkResponse(group, index, Slots.of(key), Status.STATUS_OK);
       recordWrite(
           index,
           key,
@@ -112,7 +112,7 @@ public final class KvCommandChecker implements CommandChecker {
     switch (command.getOpCase()) {
       case ASSIGN_SLOTS -> {
         if (result.getStatus() == Status.STATUS_OK) {
-          owners.recordAssignment(group, index, command.getAssignSlots());
+          slotOwnership.recordAssignment(group, index, command.getAssignSlots());
         }
       }
       case BATCH -> checkBatch(index, command, result);
@@ -140,7 +140,8 @@ public final class KvCommandChecker implements CommandChecker {
       if (writeResult.getStatus() == Status.STATUS_SKIPPED) {
         marks.hit(CoverageMark.WRITE_OF_BATCH_SKIPPED);
       } else {
-        owners.checkResponse(group, index, Slots.of(key.toByteArray()), writeResult.getStatus());
+        slotOwnership.checkResponse(
+            group, index, Slots.of(key.toByteArray()), writeResult.getStatus());
         recordWrite(index, key, write, writeResult);
       }
     }
@@ -164,7 +165,7 @@ public final class KvCommandChecker implements CommandChecker {
 
   private void recordWrite(long index, ByteString key, Command write, CommandResult result) {
     int slot = Slots.of(key.toByteArray());
-    owners.recordAccess(slot, clockMillis);
+    slotOwnership.recordAccess(slot, clockMillis);
     transactions.checkWrite(group, index, key);
     if (result.getStatus() != Status.STATUS_OK) {
       return;
@@ -175,7 +176,7 @@ public final class KvCommandChecker implements CommandChecker {
           "g%d: %s is %d at %d".formatted(group, key.toStringUtf8(), result.getNumber(), index));
     }
     if (write.hasPut() || write.hasAdd()) {
-      owners.recordRevision(group, slot, result.getRevision());
+      slotOwnership.recordRevision(group, slot, result.getRevision());
     }
     recordChange(index, key, write, result);
   }
@@ -186,7 +187,7 @@ public final class KvCommandChecker implements CommandChecker {
    * @return whether this is the command's first execution
    */
   private boolean isFirstExecution(long index, int slot, Command command, CommandResult result) {
-    owners.checkResponse(group, index, slot, result.getStatus());
+    slotOwnership.checkResponse(group, index, slot, result.getStatus());
     boolean executed =
         result.getStatus() == Status.STATUS_OK
             || result.getStatus() == Status.STATUS_CONDITION_FAILED
@@ -207,7 +208,7 @@ public final class KvCommandChecker implements CommandChecker {
     }
     if (first == null) {
       history.effects.put(commandId, new Effect(group, index, content, result));
-      owners.recordAccess(slot, clockMillis);
+      slotOwnership.recordAccess(slot, clockMillis);
       return true;
     }
     if (!first.command().equals(content)) {
@@ -282,14 +283,14 @@ public final class KvCommandChecker implements CommandChecker {
     }
     QueryResult response = parse(QueryResult.parser(), result);
     // The epoch is the version of the group's slot assignment.
-    long epoch = owners.servedAt(group, index).epoch();
+    long epoch = slotOwnership.servedAt(group, index).epoch();
     if (response.getEpoch() != epoch) {
       throw new Violation(
           "a group reports the epoch of its last move",
           "g%d n%d at %d: %d, not %d".formatted(group, node, index, response.getEpoch(), epoch));
     }
     for (KeyInfo listed : response.getKeysList()) {
-      owners.checkResponse(
+      slotOwnership.checkResponse(
           group, index, Slots.of(listed.getKey().toByteArray()), response.getStatus());
     }
     if (response.hasLocked()) {
@@ -308,12 +309,12 @@ public final class KvCommandChecker implements CommandChecker {
    */
   private void checkGet(int node, long index, ByteString key, QueryResult response) {
     int slot = Slots.of(key.toByteArray());
-    owners.checkResponse(group, index, slot, response.getStatus());
+    slotOwnership.checkResponse(group, index, slot, response.getStatus());
     // Access times are recorded to check that a slot's time never goes back after a move. Keys with
     // this prefix are exempt, because they also get stale reads.
     if (!key.startsWith(KeyHistory.CHECKED_PREFIX)
-        && owners.servedAt(group, index).slots().get(slot)) {
-      owners.recordAccess(slot, response.getClockMillis());
+        && slotOwnership.servedAt(group, index).slots().get(slot)) {
+      slotOwnership.recordAccess(slot, response.getClockMillis());
     }
     if (response.getExpiresAtMillis() != 0
         && response.getExpiresAtMillis() <= response.getClockMillis()) {

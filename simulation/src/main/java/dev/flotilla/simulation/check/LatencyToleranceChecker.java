@@ -43,7 +43,7 @@ public final class LatencyToleranceChecker {
     if (state == null) {
       return;
     }
-    for (GroupSpec spec : state.specs().values()) {
+    for (GroupSpec spec : state.groupSpecs().values()) {
       int group = spec.getId();
       if (spec.hasLeaderMove()
           || spec.hasReplicaMove()
@@ -66,17 +66,17 @@ public final class LatencyToleranceChecker {
   public void onStateChange(ClusterState before, ClusterState after) {
     state = after;
     after
-        .health()
+        .healthMarks()
         .forEach((node, health) -> {
           throw new Violation(
               "distance alone makes no node suspect or degraded",
               "n" + node + ": " + Protobufs.oneLine(health));
         });
-    for (Move move : after.moves().values()) {
-      Move previous = before.moves().getOrDefault(move.getSource(), Move.getDefaultInstance());
+    for (Move move : after.slotMoves().values()) {
+      Move previous = before.slotMoves().getOrDefault(move.getSource(), Move.getDefaultInstance());
       if (move.getPhase() == MovePhase.MOVE_PHASE_ABORTED
           && previous.getPhase() != MovePhase.MOVE_PHASE_ABORTED
-          && IntStream.of(Topology.META, move.getSource(), move.getTarget())
+          && IntStream.of(Topology.METADATA_GROUP, move.getSource(), move.getTarget())
               .noneMatch(this::hadRecentChange)) {
         throw new Violation("distance alone aborts no move", move.getProblem());
       }

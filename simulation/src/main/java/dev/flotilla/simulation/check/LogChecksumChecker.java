@@ -20,7 +20,7 @@ final class LogChecksumChecker {
     check(
         node,
         new Position(group, status.base().index(), status.base().term()),
-        status.base().chain());
+        status.base().logChecksum());
   }
 
   private void check(int node, Position position, int checksum) {

@@ -66,7 +66,7 @@ public final class MetadataChecker implements CommandChecker {
   }
 
   public boolean isRemoved(int group) {
-    GroupSpec spec = state == null ? null : state.specs().get(group);
+    GroupSpec spec = state == null ? null : state.groupSpecs().get(group);
     return spec != null && spec.getState() == GroupState.GROUP_STATE_REMOVED;
   }
 
@@ -109,7 +109,7 @@ public final class MetadataChecker implements CommandChecker {
   private @Nullable Move checkMoves(ClusterState before, ClusterState after) {
     Move committed = null;
     BitSet moving = new BitSet();
-    for (Move move : after.moves().values()) {
+    for (Move move : after.slotMoves().values()) {
       require(
           // A move's problem is its last error message. This one means that the source's data
           // changed after the slots were frozen for the handover.
@@ -127,7 +127,7 @@ public final class MetadataChecker implements CommandChecker {
         moving.set(slot);
       }
       boolean copying = move.getPhase() == MovePhase.MOVE_PHASE_COPYING;
-      long id = copying ? after.revisionOf(StateKeys.MOVES + move.getSource()) : move.getId();
+      long id = copying ? after.revisionOf(StateKeys.SLOT_MOVES + move.getSource()) : move.getId();
       Move last = moves.put(id, move);
       if (last == null ? copying : last.getPhase() == move.getPhase()) {
         marks.hitIf(moving.cardinality() > move.getSlotsCount(), CoverageMark.PARALLEL_MOVES);
@@ -147,9 +147,9 @@ public final class MetadataChecker implements CommandChecker {
               : CoverageMark.MOVE_ABORTED);
     }
     before
-        .moves()
+        .slotMoves()
         .forEach((source, move) -> {
-          Move next = after.moves().get(source);
+          Move next = after.slotMoves().get(source);
           require(
               move.getPhase() != MovePhase.MOVE_PHASE_COPYING
                   || (next != null && next.getPhase() != MovePhase.MOVE_PHASE_WAITING),
@@ -194,9 +194,9 @@ public final class MetadataChecker implements CommandChecker {
 
   private void checkGroups(ClusterState before, ClusterState after) {
     before
-        .specs()
+        .groupSpecs()
         .forEach((id, previous) -> {
-          GroupSpec spec = Objects.requireNonNull(after.specs().get(id));
+          GroupSpec spec = Objects.requireNonNull(after.groupSpecs().get(id));
           if (previous.getState() == GroupState.GROUP_STATE_REMOVED) {
             require(isRemoved(id), "the id of a group is used once", "g" + id, after);
           } else if (isRemoved(id)) {
@@ -213,13 +213,15 @@ public final class MetadataChecker implements CommandChecker {
                 CoverageMark.REMOVAL_REVERSED);
             marks.hitIf(previous.getWeight() != spec.getWeight(), CoverageMark.WEIGHT_CHANGED);
             marks.hitIf(
-                id == Topology.META && previous.hasReplicaMove() && !spec.hasReplicaMove(),
+                id == Topology.METADATA_GROUP
+                    && previous.hasReplicaMove()
+                    && !spec.hasReplicaMove(),
                 CoverageMark.META_REPLICA_MOVED);
           }
           require(
               !isRemoved(id)
                   || (after.slots().slotCount(id) == 0
-                      && after.moves().values().stream()
+                      && after.slotMoves().values().stream()
                           .noneMatch(move -> move.getSource() == id || move.getTarget() == id)),
               "a removed group has no slots",
               "g" + id,

@@ -21,7 +21,7 @@ import java.util.Map;
  * in log order. Results, revisions and lease expirations are compared.
  */
 public final class MvccCommandChecker implements CommandChecker {
-  private record CommandId(long high, long low, long seq) {}
+  private record CommandId(long clientIdHigh, long clientIdLow, long seq) {}
 
   private final int group;
   private final CoverageMarks marks;

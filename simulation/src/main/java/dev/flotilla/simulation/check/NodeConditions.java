@@ -124,12 +124,12 @@ public final class NodeConditions {
     LinkConditions links = world.network().conditions();
     return !(links.equals(normalLinks) || links.equals(LinkConditions.RELIABLE))
         || world.network().losesPackets(node)
-        || world.network().distances().isAnySlow()
+        || world.network().interSiteLinks().isAnySlow()
         || world.hosts().stream().anyMatch(other -> isCut(node, other.id()));
   }
 
   private boolean isCut(int one, int other) {
-    return world.network().isCut(one, other) || world.network().isCut(other, one);
+    return world.network().isLinkCut(one, other) || world.network().isLinkCut(other, one);
   }
 
   private boolean holds(int sample, int node, NodeCondition condition) {

@@ -22,7 +22,7 @@ public final class PlacementLimits {
   public static final Duration COOLDOWN = Duration.ofMillis(2_500);
 
   public static final Duration MIN_UPTIME = Duration.ofSeconds(2);
-  public static final int MAX_MOVES = 2;
+  public static final int MAX_CONCURRENT_REPLICA_MOVES = 2;
   public static final int MAX_DISK_PERCENT = 80;
 
   public static final HealthSettings HEALTH =
@@ -48,7 +48,7 @@ public final class PlacementLimits {
           .with("cooldown", Durations.format(COOLDOWN))
           .with("min-uptime", Durations.format(MIN_UPTIME))
           .with("target-timeout", "2s")
-          .with("max-moves", String.valueOf(MAX_MOVES));
+          .with("max-moves", String.valueOf(MAX_CONCURRENT_REPLICA_MOVES));
 
   private PlacementLimits() {}
 

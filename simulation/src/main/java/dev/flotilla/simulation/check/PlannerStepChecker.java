@@ -86,9 +86,9 @@ public final class PlannerStepChecker {
   }
 
   public void onStateChange(ClusterState before, ClusterState after) {
-    for (GroupSpec spec : after.specs().values()) {
+    for (GroupSpec spec : after.groupSpecs().values()) {
       int group = spec.getId();
-      GroupSpec previous = before.specs().getOrDefault(group, GroupSpec.getDefaultInstance());
+      GroupSpec previous = before.groupSpecs().getOrDefault(group, GroupSpec.getDefaultInstance());
       ReplicaMove move = spec.getReplicaMove();
       if (spec.hasReplicaMove() && !move.equals(previous.getReplicaMove())) {
         StartedStep step =
@@ -98,7 +98,7 @@ public final class PlannerStepChecker {
         checkReplicaMove(step, before, after);
       } else if (previous.hasReplicaMove() && !spec.hasReplicaMove()) {
         boolean arrived = nodesOf(after, group).contains(previous.getReplicaMove().getTo());
-        world.marks().hitIf(!arrived, CoverageMark.REPLICA_MOVE_GIVEN_UP);
+        world.coverage().hitIf(!arrived, CoverageMark.REPLICA_MOVE_GIVEN_UP);
       }
       LeaderMove transfer = spec.getLeaderMove();
       if (spec.hasLeaderMove() && !transfer.equals(previous.getLeaderMove())) {
@@ -126,9 +126,9 @@ public final class PlannerStepChecker {
   /** Records a step, and checks the safety limits that apply to every kind of step. */
   private StartedStep checkCommonLimits(StartedStep step, ClusterState state) {
     stepCount++;
-    world.trace().note(0, step.toString());
+    world.trace().message(0, step.toString());
     world
-        .marks()
+        .coverage()
         .hit(
             switch (step.rule) {
               case EVACUATE -> CoverageMark.LEADER_EVACUATED;
@@ -179,7 +179,7 @@ public final class PlannerStepChecker {
 
   private void checkReplicaMove(StartedStep step, ClusterState before, ClusterState after) {
     List<ReplicaMove> running =
-        after.specs().values().stream()
+        after.groupSpecs().values().stream()
             .filter(GroupSpec::hasReplicaMove)
             .map(GroupSpec::getReplicaMove)
             .toList();
@@ -208,7 +208,9 @@ public final class PlannerStepChecker {
 
   private void checkOptionalMove(StartedStep step, ClusterState before, List<ReplicaMove> running) {
     step.require(!hasUrgent(running), "repairs and drains go first");
-    step.require(running.size() <= PlacementLimits.MAX_MOVES, "few replicas move at once");
+    step.require(
+        running.size() <= PlacementLimits.MAX_CONCURRENT_REPLICA_MOVES,
+        "few replicas move at once");
     step.require(
         nodesOf(before, step.group).stream()
             .noneMatch(node -> mustBeDetected(node, NodeCondition.DOWN, step)),
@@ -274,7 +276,7 @@ public final class PlannerStepChecker {
 
   /** Returns the number of replicas that a node will have once the running relocations finish. */
   private static long replicasOf(ClusterState state, int node) {
-    return state.specs().values().stream()
+    return state.groupSpecs().values().stream()
         .filter(spec -> spec.getReplicaMove().getFrom() != node)
         .filter(spec ->
             spec.getReplicaMove().getTo() == node || nodesOf(state, spec.getId()).contains(node))

@@ -87,7 +87,7 @@ final class RaftLogChecker {
       terms.subList((int) (index - baseIndex), terms.size()).clear();
     }
 
-    void restart(long index, long term) {
+    void resetToSnapshot(long index, long term) {
       terms.clear();
       baseIndex = index;
       baseTerm = term;
@@ -102,7 +102,7 @@ final class RaftLogChecker {
 
   private final int group;
   private final CoverageMarks marks;
-  private final IntToLongFunction nanoTimeOf;
+  private final IntToLongFunction nanoTimeOfNode;
   private final Map<LogId, Content> entries = new HashMap<>();
   private final Map<Long, Integer> leaders = new HashMap<>();
   private final TreeMap<Integer, Shadow> shadows = new TreeMap<>();
@@ -143,10 +143,10 @@ final class RaftLogChecker {
     }
   }
 
-  RaftLogChecker(int group, CoverageMarks marks, IntToLongFunction nanoTimeOf) {
+  RaftLogChecker(int group, CoverageMarks marks, IntToLongFunction nanoTimeOfNode) {
     this.group = group;
     this.marks = marks;
-    this.nanoTimeOf = nanoTimeOf;
+    this.nanoTimeOfNode = nanoTimeOfNode;
   }
 
   long committedIndex() {
@@ -286,7 +286,7 @@ final class RaftLogChecker {
       if (installed) {
         marks.hit(CoverageMark.SNAPSHOT_INSTALLED);
         marks.hitIf(shadow.lastIndex() > base, CoverageMark.SNAPSHOT_INSTALLED_OVER_LONGER_LOG);
-        shadow.restart(base, status.base().term());
+        shadow.resetToSnapshot(base, status.base().term());
         checkMembershipOfSnapshot(node, status);
         shadow.commit = Math.max(shadow.commit, base);
       } else {
@@ -485,7 +485,7 @@ final class RaftLogChecker {
    */
   private void checkLeases(int node, long term) {
     shadows.forEach((other, shadow) -> {
-      long left = shadow.status.leaseEndNanos() - nanoTimeOf.applyAsLong(other);
+      long left = shadow.status.leaseEndNanos() - nanoTimeOfNode.applyAsLong(other);
       if (shadow.role == Role.LEADER && shadow.term < term && left > 0) {
         throw new Violation(
             "no lease outlives its leader",

@@ -14,7 +14,7 @@ import dev.flotilla.simulation.world.Violation;
 final class ReplicaChecks {
   final DurabilityChecker durability;
   final QuorumContactChecker quorumContact;
-  final HeartbeatRoundChecker rounds;
+  final HeartbeatRoundChecker heartbeatRounds;
   final ElectionChecker election;
 
   /** The last index that the replica has sent as leader since its last start. */
@@ -35,7 +35,7 @@ final class ReplicaChecks {
     this.name = name;
     this.durability = new DurabilityChecker(name, marks);
     this.quorumContact = new QuorumContactChecker(name, options);
-    this.rounds = new HeartbeatRoundChecker(name, options);
+    this.heartbeatRounds = new HeartbeatRoundChecker(name, options);
     this.election = new ElectionChecker(name);
   }
 

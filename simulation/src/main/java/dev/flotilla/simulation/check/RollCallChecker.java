@@ -48,7 +48,8 @@ final class RollCallChecker {
     recordCommit(
         message.getGroup(), message.getAppendEntries().getCommitIndex(), message.getTerm());
     recordCommit(message.getGroup(), message.getHeartbeat().getCommitIndex(), message.getTerm());
-    if (world.hasCaches() && (message.hasVoteRequest() || message.getVoteReply().getGranted())) {
+    if (world.hasReadCaches()
+        && (message.hasVoteRequest() || message.getVoteReply().getGranted())) {
       requireTerm(host, message.getGroup(), message.getTerm());
     }
   }
@@ -96,7 +97,7 @@ final class RollCallChecker {
         return;
       }
       if (reply.getTerm() < before.term) {
-        world.marks().hit(CoverageMark.ROLL_CALL_AT_DEPOSED_LEADER);
+        world.coverage().hit(CoverageMark.ROLL_CALL_AT_DEPOSED_LEADER);
       } else if (machine.applied().index() < before.index) {
         throw new Violation(
             "a roll call sees what was committed before",

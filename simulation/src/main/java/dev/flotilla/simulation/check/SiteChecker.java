@@ -77,14 +77,14 @@ public final class SiteChecker {
       return;
     }
     world
-        .marks()
+        .coverage()
         .hitIf(
-            outages.unavailableSite() != 0 && !state.moves().isEmpty(),
+            outages.unavailableSite() != 0 && !state.slotMoves().isEmpty(),
             CoverageMark.MOVE_WHILE_SITE_AWAY);
     world.groups().forEach(group -> checkLeader(state, group));
-    Host driver = world.leader(Topology.META);
+    Host driver = world.leader(Topology.METADATA_GROUP);
     state
-        .health()
+        .healthMarks()
         .forEach((node, health) -> {
           if (health.getSilentSinceMillis() != 0
               && !outages.isReachable(node)
@@ -129,14 +129,14 @@ public final class SiteChecker {
   private void checkLeader(ClusterState state, int group) {
     Host leader = world.leader(group);
     int best = bestSite(state, group);
-    boolean ruleApplies = best != 0 && hasMajority(group) && hasMajority(Topology.META);
+    boolean ruleApplies = best != 0 && hasMajority(group) && hasMajority(Topology.METADATA_GROUP);
     boolean isWellPlaced =
         leader != null && outages.isReachable(leader.id()) && topology.site(leader.id()) <= best;
     if (!ruleApplies || isWellPlaced) {
       lastWellPlacedNanos.put(group, now());
     }
     world
-        .marks()
+        .coverage()
         .hitIf(
             ruleApplies
                 && outages.unavailableSite() != 0
@@ -176,8 +176,8 @@ public final class SiteChecker {
 
   /** Checks the new groups and leadership transfers in a change of the cluster state. */
   public void onStateChange(ClusterState before, ClusterState after) {
-    for (GroupSpec spec : after.specs().values()) {
-      GroupSpec previous = before.specs().get(spec.getId());
+    for (GroupSpec spec : after.groupSpecs().values()) {
+      GroupSpec previous = before.groupSpecs().get(spec.getId());
       if (previous == null && !PlacementLimits.setting(before, "sites").isEmpty()) {
         requireNoNewMajority(spec.getId(), List.of(), after.hostsOf(spec.getId()));
       } else if (previous != null
@@ -200,7 +200,7 @@ public final class SiteChecker {
               && !spec.hasReplicaMove()
               && atNanos - Math.max(known.sinceNanos, outages.stableSinceNanos())
                   > STABLE_AFTER_NANOS;
-      world.marks().hitIf(ruleApplies, CoverageMark.EVACUATION_JUDGED);
+      world.coverage().hitIf(ruleApplies, CoverageMark.EVACUATION_JUDGED);
       if (ruleApplies && topology.site(move.getTo()) > bestSite(state, spec.getId())) {
         throw new Violation("an evacuation follows the order of the sites", description);
       }
@@ -210,7 +210,7 @@ public final class SiteChecker {
       throw new Violation("balancing takes no leadership to a later site", description);
     }
     Long unresponsiveNanos = lastUnresponsiveNanos.get(move.getTo());
-    world.marks().hitIf(unresponsiveNanos != null, CoverageMark.PREFERRED_AFTER_RETURN);
+    world.coverage().hitIf(unresponsiveNanos != null, CoverageMark.PREFERRED_AFTER_RETURN);
     if (unresponsiveNanos != null
         && atNanos - unresponsiveNanos < PlacementLimits.MIN_UPTIME.toNanos() - TOLERANCE_NANOS) {
       throw new Violation(

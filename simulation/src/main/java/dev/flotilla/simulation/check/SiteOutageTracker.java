@@ -62,18 +62,18 @@ final class SiteOutageTracker {
   }
 
   private boolean isCutBothWays(int one, int other) {
-    return world.network().isCut(one, other) && world.network().isCut(other, one);
+    return world.network().isLinkCut(one, other) && world.network().isLinkCut(other, one);
   }
 
   private boolean areOtherSitesHealthy() {
     List<Integer> others =
         world.endpoints().stream().filter(each -> !isInSite(unavailableSite, each)).toList();
-    return !world.network().distances().isAnySlow()
+    return !world.network().interSiteLinks().isAnySlow()
         && world.hosts().stream()
             .filter(host -> !host.isOff() && !isInSite(unavailableSite, host.id()))
             .allMatch(host -> host.isUp() && !host.isPaused())
         && others.stream()
-            .noneMatch(from -> others.stream().anyMatch(to -> world.network().isCut(from, to)));
+            .noneMatch(from -> others.stream().anyMatch(to -> world.network().isLinkCut(from, to)));
   }
 
   private boolean isInSite(int site, int endpoint) {

@@ -54,14 +54,14 @@ public final class SlotOwnership {
   private final CoverageMarks marks;
   private final MetadataChecker metaChecker;
   private final Map<Integer, Group> groups = new TreeMap<>();
-  private final Set<Long> frozen = new TreeSet<>();
-  private final Set<Long> sealed = new TreeSet<>();
+  private final Set<Long> frozenMoveIds = new TreeSet<>();
+  private final Set<Long> sealedMoveIds = new TreeSet<>();
   private final Map<Integer, Long> revisions = new HashMap<>();
 
   /** The latest time, by the owning group's clock, at which a client accessed each slot. */
   private final Map<Integer, Long> lastAccessMillis = new HashMap<>();
 
-  private long activations;
+  private long completedMigrations;
 
   public SlotOwnership(CoverageMarks marks, MetadataChecker metaChecker) {
     this.marks = marks;
@@ -69,8 +69,8 @@ public final class SlotOwnership {
   }
 
   /** Returns the number of moves whose target has begun to serve the slots. */
-  public long activations() {
-    return activations;
+  public long completedMigrations() {
+    return completedMigrations;
   }
 
   /** Returns how often the slots served by any group have changed. */
@@ -185,7 +185,7 @@ public final class SlotOwnership {
     Group group = group(id);
     ServedSlots current = group.servedAt(index);
     if (step.hasFreeze()) {
-      frozen.add(step.getMoveId());
+      frozenMoveIds.add(step.getMoveId());
       BitSet remaining = (BitSet) current.slots().clone();
       remaining.andNot(slots);
       group.byIndex.put(index, new ServedSlots(remaining, current.epoch()));
@@ -195,7 +195,7 @@ public final class SlotOwnership {
     if (step.hasRelease()) {
       group.formerSlots.or(slots);
       serve(id, index, new BitSet(), step.getRelease().getEpoch());
-    } else if (frozen.contains(step.getMoveId())) {
+    } else if (frozenMoveIds.contains(step.getMoveId())) {
       marks.hit(CoverageMark.FROZEN_MOVE_ABORTED);
       serve(id, index, slots, current.epoch());
     }
@@ -204,17 +204,17 @@ public final class SlotOwnership {
   private void applyAtTarget(int id, long index, MoveCommand step, BitSet slots, long groupMillis) {
     if (step.hasImportPage()) {
       if (step.getImportPage().getPage().hasSeal()) {
-        sealed.add(step.getMoveId());
+        sealedMoveIds.add(step.getMoveId());
       }
       return;
     }
     Group group = group(id);
     group.endedIncoming = step.getMoveId();
     if (step.hasAbort()) {
-      marks.hitIf(sealed.contains(step.getMoveId()), CoverageMark.SEALED_MOVE_ABORTED);
+      marks.hitIf(sealedMoveIds.contains(step.getMoveId()), CoverageMark.SEALED_MOVE_ABORTED);
       return;
     }
-    activations++;
+    completedMigrations++;
     marks.hitIf(group.formerSlots.intersects(slots), CoverageMark.SLOT_MOVED_BACK);
     serve(id, index, slots, step.getActivate().getEpoch());
     lastAccessMillis.forEach((slot, millis) -> {

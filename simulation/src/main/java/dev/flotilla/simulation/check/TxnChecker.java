@@ -92,7 +92,7 @@ public final class TxnChecker {
 
   private final World world;
   private final CoverageMarks marks;
-  private final SlotOwnership owners;
+  private final SlotOwnership slotOwnership;
   private final KeyHistory history;
   private final IntentChecker intents;
   private final Map<LockId, Lock> locks = new HashMap<>();
@@ -103,12 +103,12 @@ public final class TxnChecker {
   private final Map<RequestId, StoredResponse> responses = new HashMap<>();
   private final List<DecidedCommit> decidedCommits = new ArrayList<>();
 
-  public TxnChecker(World world, SlotOwnership owners, KeyHistory history) {
+  public TxnChecker(World world, SlotOwnership slotOwnership, KeyHistory history) {
     this.world = world;
-    this.marks = world.marks();
-    this.owners = owners;
+    this.marks = world.coverage();
+    this.slotOwnership = slotOwnership;
     this.history = history;
-    this.intents = new IntentChecker(marks, owners, key -> lockedKeys.get(key) != null);
+    this.intents = new IntentChecker(marks, slotOwnership, key -> lockedKeys.get(key) != null);
   }
 
   /**
@@ -221,7 +221,7 @@ public final class TxnChecker {
   }
 
   private void requireServed(AppliedStep step, int slot) {
-    owners.checkResponse(step.group(), step.index(), slot, Status.STATUS_OK);
+    slotOwnership.checkResponse(step.group(), step.index(), slot, Status.STATUS_OK);
   }
 
   /**
@@ -251,7 +251,7 @@ public final class TxnChecker {
       Lock lock = new Lock(step.group(), lockId, acquired.getNumber(), inSlot);
       locks.put(lockId, lock);
       inSlot.forEach(key -> lockedKeys.put(key.key(), lock));
-      owners.recordRevision(step.group(), lockId.slot, lock.number);
+      slotOwnership.recordRevision(step.group(), lockId.slot, lock.number);
       marks.hitIf(released.contains(lockId), CoverageMark.LATE_PREPARE_LOCKED_AGAIN);
     }
   }
@@ -386,7 +386,7 @@ public final class TxnChecker {
         continue;
       }
       boolean applies = lock.number == slotLock.getNumber();
-      if (applies != isListed(lock)) {
+      if (applies != isListedInDecision(lock)) {
         throw step.violation(APPLIED_RULE, applies ? "none lists it" : "a listed one is dropped");
       }
       released.add(lock.lockId);
@@ -402,7 +402,7 @@ public final class TxnChecker {
     }
   }
 
-  private boolean isListed(Lock lock) {
+  private boolean isListedInDecision(Lock lock) {
     Decision decision = decisions.get(lock.lockId.attempt);
     return decision != null
         && decision.locks.stream()
@@ -418,7 +418,8 @@ public final class TxnChecker {
     }
     for (SlotLock listed : decision.locks) {
       Lock lock = locks.get(new LockId(id, listed.getSlot()));
-      if ((lock != null && isListed(lock)) || intents.needsDecision(attempt, listed.getSlot())) {
+      if ((lock != null && isListedInDecision(lock))
+          || intents.needsDecision(attempt, listed.getSlot())) {
         throw step.violation(
             APPLIED_RULE, "slot " + listed.getSlot() + " still needs the decision");
       }

@@ -24,24 +24,26 @@ record AggressiveResolver(LockResolver.Node node, GroupCalls groups, int lockTim
   private static final int TIMER_SPEEDUP = 10;
   private static final long REPORTED_LOCK_AGE_MILLIS = 60_000;
 
-  static LockResolver start(LockResolver.Node node, RouterProcess process, int lockTimeoutMillis) {
+  static LockResolver start(
+      LockResolver.Node node, RouterProcess routerProcess, int lockTimeoutMillis) {
     AggressiveResolver adapter =
-        new AggressiveResolver(node, new RouterGroupCalls(process.router()), lockTimeoutMillis);
-    RouterEnvironment normal = process.environment();
+        new AggressiveResolver(
+            node, new RouterGroupCalls(routerProcess.router()), lockTimeoutMillis);
+    RouterEnvironment normal = routerProcess.environment();
     RouterEnvironment fast =
         new RouterEnvironment(
             normal.ticker(),
-            (nanos, task) -> process.after(nanos / TIMER_SPEEDUP, task),
+            (nanos, task) -> routerProcess.after(nanos / TIMER_SPEEDUP, task),
             normal.random());
     LockResolver resolver =
-        new LockResolver(adapter, adapter, process.router()::layout, fast, process);
+        new LockResolver(adapter, adapter, routerProcess.router()::layout, fast, routerProcess);
     resolver.start();
     return resolver;
   }
 
   @Override
-  public Set<Integer> unfinishedGroups() {
-    return node.unfinishedGroups();
+  public Set<Integer> groupsWithUnfinishedTransactions() {
+    return node.groupsWithUnfinishedTransactions();
   }
 
   @Override

@@ -52,7 +52,7 @@ public final class Operator {
 
   private final World world;
   private final MetadataChecker metaChecker;
-  private final Function<RouterProcess, NodeCalls> calls;
+  private final Function<RouterProcess, NodeCalls> nodeCalls;
   private final List<AdminRequest> requests = new ArrayList<>();
   private int addedGroups;
 
@@ -62,8 +62,8 @@ public final class Operator {
    */
   private int drainedNode;
 
-  Operator(World world, MetadataChecker metaChecker, Function<RouterProcess, NodeCalls> calls) {
-    this.calls = calls;
+  Operator(World world, MetadataChecker metaChecker, Function<RouterProcess, NodeCalls> nodeCalls) {
+    this.nodeCalls = nodeCalls;
     this.world = world;
     this.metaChecker = metaChecker;
   }
@@ -151,7 +151,7 @@ public final class Operator {
     submit(operations -> operations.resumeNode("n" + node, ChangeOptions.DEFAULT));
   }
 
-  public void set(String key, String value) {
+  public void setPlacementSetting(String key, String value) {
     submit(operations ->
         operations.setPlacement(Map.of(key, value), false).thenApply(_ -> key + "=" + value));
   }
@@ -159,18 +159,18 @@ public final class Operator {
   /** Sets a quota, or removes it if its byte limit is 0. */
   public void changeQuota(Quota quota) {
     RouterProcess process = world.balancers().getFirst().process();
-    QuotaUsageCollector survey =
+    QuotaUsageCollector usageCollector =
         new QuotaUsageCollector(
             new RouterGroupCalls(process.router()), process.environment().ticker());
     submit(operations ->
         quota.getBytes() == 0
-            ? operations.removeQuota(quota.getPrefix(), false, survey)
-            : operations.setQuota(quota, false, survey));
+            ? operations.removeQuota(quota.getPrefix(), false, usageCollector)
+            : operations.setQuota(quota, false, usageCollector));
   }
 
   /** Restores a placement setting to the simulator's default. */
-  public void reset(String key) {
-    set(key, defaultValue(key));
+  public void resetPlacementSetting(String key) {
+    setPlacementSetting(key, defaultValue(key));
   }
 
   private static String defaultValue(String key) {
@@ -189,7 +189,7 @@ public final class Operator {
           .forEach(node -> resumeNode(node.getId()));
       TEMPORARY_SETTINGS.stream()
           .filter(key -> !PlacementLimits.setting(state, key).equals(defaultValue(key)))
-          .forEach(this::reset);
+          .forEach(this::resetPlacementSetting);
     }
     world.afterMillis(POLL_MILLIS, this::unblockPlacement);
   }
@@ -200,8 +200,9 @@ public final class Operator {
    */
   private Stream<GroupSpec> groups() {
     return Optional.ofNullable(metaChecker.state()).stream()
-        .flatMap(state -> state.specs().values().stream())
-        .filter(spec -> spec.getId() != Topology.KEYSPACE && spec.getId() != Topology.META)
+        .flatMap(state -> state.groupSpecs().values().stream())
+        .filter(
+            spec -> spec.getId() != Topology.KEYSPACE && spec.getId() != Topology.METADATA_GROUP)
         .filter(spec -> !metaChecker.isRemoved(spec.getId()));
   }
 
@@ -215,7 +216,7 @@ public final class Operator {
     ClusterOperations operations =
         new ClusterOperations(
             StateStore.backedBy(process.metaStore()),
-            calls.apply(process),
+            nodeCalls.apply(process),
             () -> world.timeline().nowNanos() / 1_000_000);
     requests.add(
         new AdminRequest(process, change.apply(operations).whenComplete(this::onResponse)));
@@ -223,8 +224,8 @@ public final class Operator {
 
   private void onResponse(@Nullable Object result, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
-    world.trace().note(0, String.valueOf(result != null ? result : cause));
-    world.marks().hitIf(cause instanceof RefusedChange, CoverageMark.CHANGE_REFUSED);
+    world.trace().message(0, String.valueOf(result != null ? result : cause));
+    world.coverage().hitIf(cause instanceof RefusedChange, CoverageMark.CHANGE_REFUSED);
     if (cause != null && !(cause instanceof RefusedChange || cause instanceof MetaException)) {
       world.report(new Violation("a change is made or refused", cause.toString(), cause));
     }

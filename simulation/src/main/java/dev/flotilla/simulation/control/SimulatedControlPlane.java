@@ -71,12 +71,12 @@ public final class SimulatedControlPlane {
     this.initialState =
         new InitialClusterState(
             topology.layout(),
-            topology.ring(),
+            topology.ringGroups(),
             settings,
-            IntStream.rangeClosed(1, topology.firstNodes()).mapToObj(this::node).toList());
+            IntStream.rangeClosed(1, topology.initialNodes()).mapToObj(this::node).toList());
     this.moveSettings = moveSettings(world.randomStream(21_001, 0));
     this.stepInterceptor = new StepInterceptor(world, metaChecker);
-    this.operator = new Operator(world, metaChecker, this::calls);
+    this.operator = new Operator(world, metaChecker, this::nodeCalls);
     world.onStart(this::onNodeStarted);
   }
 
@@ -114,8 +114,8 @@ public final class SimulatedControlPlane {
             defaults.maxBytes(),
             moveSettings.parallelMoves(),
             moveSettings.pageBytes(),
-            defaults.backlogBytes(),
-            defaults.trimRecords(),
+            defaults.freezeBacklogBytes(),
+            defaults.deleteBatchRecords(),
             defaults.maxBytes(),
             90,
             defaults.freezeLimit());
@@ -156,7 +156,7 @@ public final class SimulatedControlPlane {
   }
 
   /** Returns the client through which a process makes admin calls to the nodes. */
-  public SimulatedNodeCalls calls(RouterProcess caller) {
+  public SimulatedNodeCalls nodeCalls(RouterProcess caller) {
     return new SimulatedNodeCalls(
         world, caller, placement == null ? status -> status : placement.health()::withReport);
   }
@@ -222,13 +222,13 @@ public final class SimulatedControlPlane {
       return List.of(state == null ? "the cluster is not founded" : "the operator waits");
     }
     List<String> unmet = new ArrayList<>();
-    for (Move move : state.moves().values()) {
+    for (Move move : state.slotMoves().values()) {
       unmet.add("a move is open: " + Protobufs.oneLine(move.toBuilder().clearSlots().build()));
     }
     if (unmet.isEmpty() && !matchesRing(state)) {
       unmet.add("the table differs from the ring");
     }
-    for (GroupSpec spec : state.specs().values()) {
+    for (GroupSpec spec : state.groupSpecs().values()) {
       SortedSet<Integer> members = state.hostsOf(spec.getId());
       if (spec.hasReplicaMove()
           || spec.getState() == GroupState.GROUP_STATE_FOUNDING

@@ -96,7 +96,7 @@ public record SimulatedNodeCalls(
           }
         },
         fail);
-    keepAlive(host, startCount, network.cutCount(), response, fail);
+    keepAlive(host, startCount, network.linkCutCount(), response, fail);
     return response;
   }
 
@@ -112,12 +112,13 @@ public record SimulatedNodeCalls(
       Runnable fail) {
     SimulatedNetwork network = world.network();
     boolean isPartitioned =
-        network.isCut(caller.endpoint(), host.id()) || network.isCut(host.id(), caller.endpoint());
+        network.isLinkCut(caller.endpoint(), host.id())
+            || network.isLinkCut(host.id(), caller.endpoint());
     caller.after(
         KEEP_ALIVE_NANOS,
         () -> {
           if (isPartitioned
-              || network.cutCount() != cutCountAtStart
+              || network.linkCutCount() != cutCountAtStart
               || !host.isUp()
               || host.startCount() != startCount) {
             fail.run();

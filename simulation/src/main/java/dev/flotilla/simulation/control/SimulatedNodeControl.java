@@ -68,7 +68,8 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
     this.process = host.openRouter(savedLayout);
     this.store = StateStore.backedBy(process.metaStore());
     this.agent =
-        new NodeAgent(this, Topology.META, new TreeSet<>(), store, process.environment(), process);
+        new NodeAgent(
+            this, Topology.METADATA_GROUP, new TreeSet<>(), store, process.environment(), process);
   }
 
   void start() {
@@ -118,8 +119,8 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
             World.CLUSTER,
             next.slots(),
             next.groups().values().stream().map(Layout::view).toList(),
-            next.level(),
-            next.movesAllowed()));
+            next.featureLevel(),
+            next.slotMigrationEnabled()));
     next.groups().forEach((id, group) -> router.learn(id, group.getMembers()));
     runtime.setRegisteredAddresses(next.addresses());
     agent.update(next);
@@ -136,7 +137,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
     NodeSpec self =
         controlPlane.node(host.id()).toBuilder().setIncarnation(runtime.incarnation()).build();
     var _ =
-        new ClusterOperations(store, controlPlane.calls(process), host.clock()::wallMillis)
+        new ClusterOperations(store, controlPlane.nodeCalls(process), host.clock()::wallMillis)
             .register(self)
             .whenComplete((_, failure) -> {
               if (failure != null && !(failure.getCause() instanceof RefusedChange)) {
@@ -147,7 +148,9 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
 
   void startExtraDriver() {
     if (extraDriver == null && state != null && !process.hasEnded()) {
-      world.marks().hitIf(world.leader(Topology.META) != null, CoverageMark.TWO_DRIVERS);
+      world
+          .coverage()
+          .hitIf(world.leader(Topology.METADATA_GROUP) != null, CoverageMark.TWO_DRIVERS);
       extraDriver = newDriver();
       extraDriver.update(state);
     }
@@ -183,8 +186,8 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   }
 
   @Override
-  public Set<Integer> unfinishedGroups() {
-    return host.replicas().unfinishedGroups();
+  public Set<Integer> groupsWithUnfinishedTransactions() {
+    return host.replicas().groupsWithUnfinishedTransactions();
   }
 
   @Override
@@ -193,7 +196,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   }
 
   @Override
-  public CompletableFuture<?> open(ReplicaPlan.Open replica, ClusterState known) {
+  public CompletableFuture<?> open(ReplicaPlan.Open replica, ClusterState clusterState) {
     return host.replicas().open(replica);
   }
 
@@ -214,12 +217,12 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
 
   @Override
   public ClusterDriver newDriver() {
-    StepInterceptor steps = controlPlane.stepInterceptor();
+    StepInterceptor interceptor = controlPlane.stepInterceptor();
     SimulatedPlacement placement = controlPlane.placement();
     return new ClusterDriver(
-        steps.wrap(store, process),
-        steps.wrap(new RouterGroupCalls(process.router()), process),
-        controlPlane.calls(process),
+        interceptor.wrap(store, process),
+        interceptor.wrap(new RouterGroupCalls(process.router()), process),
+        controlPlane.nodeCalls(process),
         process.environment(),
         this::runOnDriverThread,
         new MoveOptions(host.clock()::wallMillis, controlPlane.moveSettings(), MoveListener.NONE),

@@ -42,9 +42,9 @@ public final class SimulatedPlacement {
   private final MetadataChecker metaChecker;
   private final SimulatedHealth health;
   private final NodeConditions conditions;
-  private final VoterChecker voters;
-  private final PlannerStepChecker steps;
-  private final @Nullable SiteChecker sites;
+  private final VoterChecker voterChecker;
+  private final PlannerStepChecker stepChecker;
+  private final @Nullable SiteChecker siteChecker;
   private final List<Runnable> periodicChecks = new ArrayList<>();
   private @Nullable Plan plan;
   private long plannedNanos;
@@ -56,16 +56,16 @@ public final class SimulatedPlacement {
     this.metaChecker = metaChecker;
     this.health = new SimulatedHealth(world);
     this.conditions = new NodeConditions(world, normalLinks);
-    this.voters = new VoterChecker(world, conditions);
-    this.steps = new PlannerStepChecker(world, conditions, voters);
+    this.voterChecker = new VoterChecker(world, conditions);
+    this.stepChecker = new PlannerStepChecker(world, conditions, voterChecker);
     metaChecker.onChange(new HealthChecker(world, conditions)::onStateChange);
-    metaChecker.onChange(steps::onStateChange);
-    periodicChecks.add(voters::check);
+    metaChecker.onChange(stepChecker::onStateChange);
+    periodicChecks.add(voterChecker::check);
     periodicChecks.add(this::dropRemovedGroupsFromLostNodes);
-    this.sites = world.topology().hasSites() ? new SiteChecker(world, metaChecker) : null;
-    if (sites != null) {
-      metaChecker.onChange(sites::onStateChange);
-      periodicChecks.add(sites::sample);
+    this.siteChecker = world.topology().hasSites() ? new SiteChecker(world, metaChecker) : null;
+    if (siteChecker != null) {
+      metaChecker.onChange(siteChecker::onStateChange);
+      periodicChecks.add(siteChecker::sample);
     }
     world.timeline().at(0, () -> conditions.start(() -> periodicChecks.forEach(Runnable::run)));
   }
@@ -108,9 +108,9 @@ public final class SimulatedPlacement {
             plan = newest;
             plannedNanos = world.timeline().nowNanos();
             // A waiting step is blocked by a safety limit, which waitsFor() describes.
-            world.marks().hitIf(!newest.waiting().isEmpty(), CoverageMark.STEP_WAITED);
+            world.coverage().hitIf(!newest.waiting().isEmpty(), CoverageMark.STEP_WAITED);
             world
-                .marks()
+                .coverage()
                 .hitIf(
                     newest.waiting().stream()
                         .anyMatch(step -> step.waitsFor().contains("its site a majority")),
@@ -126,19 +126,21 @@ public final class SimulatedPlacement {
   /** Describes why the placement has not reached a fixed point. The list is empty once it has. */
   List<String> unmetConditions(ClusterState state) {
     long nowNanos = world.timeline().nowNanos();
-    stepsAtConvergence = steps.stepCount();
+    stepsAtConvergence = stepChecker.stepCount();
     if (nowNanos - healedNanos < SETTLE_NANOS || nowNanos - plannedNanos > MAX_PLAN_AGE_NANOS) {
       return List.of("no driver has seen the cluster without faults");
     }
     List<String> unmet =
         new ArrayList<>(
-            sites == null ? balance(state).findProblems() : sites.findProblems(liveNodes(state)));
+            siteChecker == null
+                ? balanceChecker(state).findProblems()
+                : siteChecker.findProblems(liveNodes(state)));
     if (plan != null && !plan.isEmpty()) {
       unmet.add("the plan is not empty: " + plan);
     }
     for (Host host : world.hosts()) {
       // The node's stored health record, which a healthy node must not have.
-      HealthMark nodeHealth = state.health().get(host.id());
+      HealthMark nodeHealth = state.healthMarks().get(host.id());
       if (!state.addresses().containsKey(host.id())) {
         if (host.isUp() && !state.nodes().containsKey(host.id())) {
           unmet.add("n" + host.id() + " has not registered");
@@ -152,7 +154,7 @@ public final class SimulatedPlacement {
     return unmet;
   }
 
-  private BalanceChecker balance(ClusterState state) {
+  private BalanceChecker balanceChecker(ClusterState state) {
     return new BalanceChecker(world, liveNodes(state));
   }
 
@@ -168,14 +170,14 @@ public final class SimulatedPlacement {
    */
   void checkAfterConvergence() {
     ClusterState state = Objects.requireNonNull(metaChecker.state());
-    long extraSteps = steps.stepCount() - stepsAtConvergence;
+    long extraSteps = stepChecker.stepCount() - stepsAtConvergence;
     List<String> unmet = unmetConditions(state);
     if (extraSteps > 0 || !unmet.isEmpty()) {
       throw new Violation(
           "the planner stays at its fixed point", extraSteps + " more steps; " + unmet);
     }
     world
-        .marks()
-        .hitIf(balance(state).isBalancedWithinOne(), CoverageMark.ENDED_WITHIN_ONE_OF_EVEN);
+        .coverage()
+        .hitIf(balanceChecker(state).isBalancedWithinOne(), CoverageMark.ENDED_WITHIN_ONE_OF_EVEN);
   }
 }

@@ -106,8 +106,8 @@ public final class StepInterceptor {
   GroupCalls wrap(GroupCalls calls, RouterProcess process) {
     return new GroupCalls() {
       @Override
-      public long distanceNanos() {
-        return calls.distanceNanos();
+      public long wanRttNanos() {
+        return calls.wanRttNanos();
       }
 
       @Override
@@ -154,7 +154,7 @@ public final class StepInterceptor {
   private static @Nullable Move moveIn(StateChange change) {
     return change.toTransaction().toProto().getSuccessList().stream()
         .map(RequestOp::getRequestPut)
-        .filter(put -> put.getKey().toStringUtf8().startsWith(StateKeys.MOVES))
+        .filter(put -> put.getKey().toStringUtf8().startsWith(StateKeys.SLOT_MOVES))
         .map(put -> Protobufs.parse(Move.parser(), put.getValue()))
         .filter(move -> move.getPhase() != MovePhase.MOVE_PHASE_WAITING)
         .findFirst()
@@ -236,7 +236,7 @@ public final class StepInterceptor {
   }
 
   private <T> CompletableFuture<T> failAsLost() {
-    world.marks().hit(CoverageMark.STEP_DROPPED);
+    world.coverage().hit(CoverageMark.STEP_DROPPED);
     return CompletableFuture.failedFuture(new MetaException(true, "no answer"));
   }
 
@@ -246,7 +246,7 @@ public final class StepInterceptor {
           random.nextLong(MAX_REPLAY_NANOS),
           () -> {
             if (!healed) {
-              world.marks().hit(CoverageMark.STEP_REPLAYED);
+              world.coverage().hit(CoverageMark.STEP_REPLAYED);
               var _ = call.get();
             }
           });

@@ -13,7 +13,7 @@ import java.util.SortedSet;
  * Injects the faults that test backups. The faults affect the nodes, the agent (the backup process)
  * and its target (the storage location).
  */
-record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups) {
+record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBackups backups) {
   private static final long HOUR_MILLIS = 3_600_000L;
 
   /**
@@ -33,7 +33,8 @@ record BackupFaults(World world, StepInterceptor steps, SimulatedBackups backups
                 node -> advanceToOffset(world.host(node).clock(), fault.amount() * HOUR_MILLIS));
       }
       case CUT_AT_STEP ->
-          steps.delayNext(MoveStep.values()[fault.amount()], STEP_DELAY_NANOS, backups::requestCut);
+          stepInterceptor.delayNext(
+              MoveStep.values()[fault.amount()], STEP_DELAY_NANOS, backups::requestCut);
       case TARGET_DOWN -> {
         backups.target().setDown(true);
         nemesis.afterDuration(fault, () -> backups.target().setDown(false));

@@ -100,7 +100,7 @@ public final class ControlFaults {
               MoveStep.IMPORT,
               true,
               move -> {
-                world.marks().hit(CoverageMark.TARGET_DISK_FULL);
+                world.coverage().hit(CoverageMark.TARGET_DISK_FULL);
                 injectOnAllReplicas(Kind.DISK_FULL, fault, move.getTarget(), nemesis);
               });
       // Drop, delay or replay a percentage of the steps.
@@ -124,7 +124,7 @@ public final class ControlFaults {
     switch (fault.kind()) {
       case POWER_LOSS_AT_STEP -> {
         // The trim step deletes the copy of the slots that is no longer needed.
-        world.marks().hitIf(target.step() == MoveStep.TRIM, CoverageMark.POWER_LOST_IN_TRIM);
+        world.coverage().hitIf(target.step() == MoveStep.TRIM, CoverageMark.POWER_LOST_IN_TRIM);
         injectOnAllReplicas(Kind.POWER_LOSS, fault, group, nemesis);
       }
       case ANSWERS_LOST_AT_STEP ->
@@ -136,7 +136,7 @@ public final class ControlFaults {
                       .forEach(node -> nemesis.cutLinkDuring(fault, node, balancer.id())));
       default -> {
         world
-            .marks()
+            .coverage()
             .hit(
                 switch (target.side()) {
                   case SOURCE -> CoverageMark.SOURCE_LEADER_HIT_AT_STEP;

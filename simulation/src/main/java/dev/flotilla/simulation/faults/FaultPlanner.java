@@ -85,7 +85,7 @@ public record FaultPlanner(
     int keptPercent = 4 * random.nextInt(3);
     List<Fault> faults = new ArrayList<>(generate(allowed));
     faults.removeIf(_ -> random.nextInt(100) >= keptPercent);
-    for (int node = topology.firstNodes(); node < topology.nodes(); node++) {
+    for (int node = topology.initialNodes(); node < topology.nodes(); node++) {
       faults.add(generate(Kind.JOIN));
     }
     List<Kind> longLastingKinds =
@@ -137,7 +137,7 @@ public record FaultPlanner(
         Fault fault = generate(kind);
         // Pick one of the initial nodes, because the other machines are spares that are not
         // running.
-        int node = fault.node() == 0 ? 0 : 1 + fault.node() % topology.firstNodes();
+        int node = fault.node() == 0 ? 0 : 1 + fault.node() % topology.initialNodes();
         faults.add(
             new Fault(
                 kind, fault.atMillis(), fault.forMillis(), node, fault.group(), fault.amount()));

@@ -74,9 +74,9 @@ record MemberChanges(World world) {
   private void onProgress(ChangeMembersProgress progress) {
     world.trace().event(0, progress.getStage().name(), progress.getMatchIndex(), 0, 0);
     if (progress.getStage() == ChangeStage.CHANGE_STAGE_DONE) {
-      world.marks().hit(CoverageMark.MEMBERS_CHANGED);
+      world.coverage().hit(CoverageMark.MEMBERS_CHANGED);
     } else if (progress.getStage() == ChangeStage.CHANGE_STAGE_NOT_APPLIED) {
-      world.marks().hit(CoverageMark.CHANGE_OF_MEMBERS_REFUSED);
+      world.coverage().hit(CoverageMark.CHANGE_OF_MEMBERS_REFUSED);
     }
   }
 }

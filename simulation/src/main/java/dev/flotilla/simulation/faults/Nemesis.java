@@ -64,11 +64,11 @@ public final class Nemesis {
       control.heal();
     }
     world.balancers().stream()
-        .filter(balancer -> !balancer.hasCorrectRing())
+        .filter(balancer -> !balancer.hasCorrectSlotTable())
         .forEach(Balancer::restart);
     world.network().healPermanently();
     world.hosts().forEach(Host::heal);
-    world.trace().note(0, "healed");
+    world.trace().message(0, "healed");
   }
 
   public long injectedCount() {
@@ -94,7 +94,7 @@ public final class Nemesis {
         List<Balancer> balancers = world.balancers();
         Balancer balancer = balancers.get(fault.node() % balancers.size());
         if (fault.amount() == 1) {
-          balancer.restartWithWrongRing();
+          balancer.restartWithWrongSlotTable();
           afterDuration(fault, balancer::restart);
         } else {
           balancer.restart();
@@ -204,7 +204,7 @@ public final class Nemesis {
   }
 
   void cutLinkDuring(Fault fault, int from, int to) {
-    world.network().cut(from, to);
+    world.network().cutLink(from, to);
     afterDuration(fault, () -> world.network().restoreLink(from, to));
   }
 

@@ -31,7 +31,7 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
               .filter(each -> each.startCount() == 0)
               .findFirst()
               .ifPresent(each -> {
-                world.marks().hit(CoverageMark.NODE_JOINED);
+                world.coverage().hit(CoverageMark.NODE_JOINED);
                 each.join();
               });
       case STUTTER -> {
@@ -60,7 +60,7 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
               fault, millis -> host.healthFaults().setReportDelayNanos(millis * NANOS_PER_MILLI));
       case CROWDED_DISK -> applyDuring(fault, host::setUsedDiskPercent);
       case STALLED_DRIVER ->
-          Objects.requireNonNullElse(world.leader(Topology.META), host)
+          Objects.requireNonNullElse(world.leader(Topology.METADATA_GROUP), host)
               .healthFaults()
               .stallDriver(fault.forMillis() * NANOS_PER_MILLI);
       case MAINTENANCE -> startMaintenance(fault, host);
@@ -82,8 +82,8 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   }
 
   private void overrideSetting(Fault fault, String key, String value) {
-    operator.set(key, value);
-    nemesis.afterDuration(fault, () -> operator.reset(key));
+    operator.setPlacementSetting(key, value);
+    nemesis.afterDuration(fault, () -> operator.resetPlacementSetting(key));
   }
 
   private void startMaintenance(Fault fault, Host host) {
@@ -109,7 +109,7 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   private void destroyIfTolerable(Fault fault, List<Host> hosts, CoverageMark mark) {
     List<Host> victims = hosts.stream().filter(host -> !host.isOff()).toList();
     if (!victims.isEmpty() && canTolerateLossOf(victims)) {
-      world.marks().hit(mark);
+      world.coverage().hit(mark);
       victims.forEach(Host::destroy);
     } else {
       victims.forEach(Host::kill);

@@ -18,13 +18,13 @@ record SiteFaults(World world, Operator operator, Nemesis nemesis) {
     switch (fault.kind()) {
       case SITE_CUT -> isolate(fault, site);
       case SITE_LINK_CUT -> {
-        world.marks().hitIf(site != fault.amount(), CoverageMark.LINK_BETWEEN_SITES_CUT);
+        world.coverage().hitIf(site != fault.amount(), CoverageMark.LINK_BETWEEN_SITES_CUT);
         cutLinks(fault, site, other -> other == fault.amount());
       }
       case SITE_SLOW -> {
-        world.marks().hit(CoverageMark.SITE_SLOWED);
-        world.network().distances().setSlowdown(site, fault.amount());
-        nemesis.afterDuration(fault, () -> world.network().distances().setSlowdown(site, 0));
+        world.coverage().hit(CoverageMark.SITE_SLOWED);
+        world.network().interSiteLinks().setSlowdown(site, fault.amount());
+        nemesis.afterDuration(fault, () -> world.network().interSiteLinks().setSlowdown(site, 0));
       }
       case SITE_DEATH -> destroy(fault, site);
       default -> throw new IllegalArgumentException(fault + " is no fault of a site");
@@ -32,7 +32,7 @@ record SiteFaults(World world, Operator operator, Nemesis nemesis) {
   }
 
   private void isolate(Fault fault, int site) {
-    world.marks().hit(CoverageMark.SITE_CUT_OFF);
+    world.coverage().hit(CoverageMark.SITE_CUT_OFF);
     cutLinks(fault, site, _ -> true);
   }
 
@@ -58,7 +58,7 @@ record SiteFaults(World world, Operator operator, Nemesis nemesis) {
       isolate(fault, site);
       return;
     }
-    world.marks().hit(CoverageMark.SITE_DESTROYED);
+    world.coverage().hit(CoverageMark.SITE_DESTROYED);
     victims.forEach(Host::destroy);
     // The spares join even after all faults have ended, because the groups would otherwise stay
     // under-replicated.

@@ -41,7 +41,7 @@ public record StepTarget(MoveStep step, boolean afterResponse, Side side) {
     return switch (side) {
       case SOURCE -> move.getSource();
       case TARGET -> move.getTarget();
-      case META -> Topology.META;
+      case META -> Topology.METADATA_GROUP;
     };
   }
 }

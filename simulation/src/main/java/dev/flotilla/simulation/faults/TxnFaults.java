@@ -31,7 +31,7 @@ public final class TxnFaults implements RequestFilter {
    * More bytes than any run writes, so a disk that was never limited to less free space cannot have
    * filled up.
    */
-  public static final long AMPLE_BYTES = 8 << 20;
+  public static final long MAX_BYTES_WRITTEN_PER_RUN = 8 << 20;
 
   /**
    * The maximum delay of a step, which exceeds the time after which the lock resolver aborts a
@@ -161,7 +161,7 @@ public final class TxnFaults implements RequestFilter {
     }
     armed.remove(due);
     boolean dies = due.fault.kind() == Kind.COORDINATOR_DIES;
-    world.marks().hit(dies ? step.crashMark : CoverageMark.COORDINATOR_STALLED);
+    world.coverage().hit(dies ? step.crashMark : CoverageMark.COORDINATOR_STALLED);
     // Use a separate event, because a process must not be killed inside its own callback.
     world
         .timeline()
@@ -230,7 +230,7 @@ public final class TxnFaults implements RequestFilter {
   private void deliverLate(Request request) {
     Host leader = world.leader(request.getGroup());
     if (!healed && leader != null) {
-      world.marks().hit(CoverageMark.TXN_STEP_CAME_LATE);
+      world.coverage().hit(CoverageMark.TXN_STEP_CAME_LATE);
       Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
       balancer.send(
           leader.id(), request.toBuilder().setTimeoutMillis(LATE_TIMEOUT_MILLIS), _ -> {});
@@ -254,12 +254,12 @@ public final class TxnFaults implements RequestFilter {
       return;
     }
     world
-        .marks()
+        .coverage()
         .hitIf(
             disksBelowReserve && reply.getOutcome() == Outcome.OUTCOME_APPLIED,
             CoverageMark.ATTEMPT_ENDED_ON_FULL_DISK);
     if (reply.getError() == ErrorCode.ERROR_CODE_DISK_FULL
-        && world.host(node).minFreeBytes() >= AMPLE_BYTES) {
+        && world.host(node).minFreeBytes() >= MAX_BYTES_WRITTEN_PER_RUN) {
       world.report(
           new Violation(
               "a disk's reserve serves to end transactions", "n" + node + " refuses " + step));

@@ -194,7 +194,7 @@ final class CounterSessions {
                 reply -> {
                   if (!reply.equals("null")) {
                     world
-                        .marks()
+                        .coverage()
                         .hitIf(
                             readGuarantee == Guarantee.STALE,
                             CoverageMark.STALE_SESSION_RAISED_BY_WATCH);
@@ -247,7 +247,7 @@ final class CounterSessions {
         if (guarantee != Guarantee.STALE) {
           throw new Violation("only plain reads at the second port may be stale", description);
         }
-        world.marks().hit(CoverageMark.STALE_SESSION_READ_OLD_VALUE);
+        world.coverage().hit(CoverageMark.STALE_SESSION_READ_OLD_VALUE);
       }
       if (guarantee == Guarantee.INCREMENT) {
         requireUniqueIncrement(counter, value);

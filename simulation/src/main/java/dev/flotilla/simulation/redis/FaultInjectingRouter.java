@@ -77,7 +77,7 @@ record FaultInjectingRouter(
   @Override
   public CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
     onLargeStep.accept(step);
-    if (shortTimeoutPercent > 0 && step.command()) {
+    if (shortTimeoutPercent > 0 && step.isWrite()) {
       Command.Builder command = Protobufs.parse(Command.parser(), step.body()).toBuilder();
       if (command.getLargeStep().getLeaseMillis() > 0 && random.nextBoolean()) {
         command.getLargeStepBuilder().setLeaseMillis(random.nextInt(MAX_SHORT_LEASE_MILLIS));

@@ -76,7 +76,7 @@ final class FieldExpiryClients {
   }
 
   void begin() {
-    ports.forEach(SimulatedRedisPort::reclaimFields);
+    ports.forEach(SimulatedRedisPort::startReclaimingExpiredFields);
     if (inFlight >= MAX_IN_FLIGHT) {
       return;
     }
@@ -233,7 +233,7 @@ final class FieldExpiryClients {
    */
   Stream<String> unreclaimed(List<StateMachine> leaders) {
     if (!hashes.isEmpty()) {
-      ports.forEach(SimulatedRedisPort::reclaimFields);
+      ports.forEach(SimulatedRedisPort::startReclaimingExpiredFields);
     }
     return keys()
         .filter(key -> leaders.stream().anyMatch(leader -> storesDeadlines(leader, key)))

@@ -137,7 +137,7 @@ final class HotKeyClients {
           if (reply.isEmpty() || reply.getFirst().startsWith("-")) {
             throw new Violation(rule, lines + " gave " + reply);
           }
-          world.marks().hitIf(lines.size() > 1, CoverageMark.LARGE_JOB_FINISHED_UNDER_WRITES);
+          world.coverage().hitIf(lines.size() > 1, CoverageMark.LARGE_JOB_FINISHED_UNDER_WRITES);
         });
   }
 }

@@ -200,7 +200,7 @@ final class LargeJobClients {
                     }
                     isPersisted = reply.equals("[1, OK]");
                     world
-                        .marks()
+                        .coverage()
                         .hitIf(
                             isPersisted && world.timeline().nowNanos() > dueNanos,
                             CoverageMark.KEY_DUE_UNDER_INTENT);

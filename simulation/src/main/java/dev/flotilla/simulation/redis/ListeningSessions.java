@@ -222,17 +222,17 @@ final class ListeningSessions {
         itemNumbers.forEach(number -> receive(push.get(1), items.get(number)));
       } else if (push.getLast().equals("null")) {
         // An invalidation without keys drops all of the client's cached copies.
-        world.marks().hit(CoverageMark.REDIS_COPIES_FORGOTTEN);
+        world.coverage().hit(CoverageMark.REDIS_COPIES_FORGOTTEN);
         cachedAsAbsent.clear();
       } else {
         world
-            .marks()
+            .coverage()
             .hitIf(cachedAsAbsent.removeAll(itemNumbers), CoverageMark.REDIS_COPY_INVALIDATED);
       }
     }
 
     private void receive(String channel, Item item) {
-      world.marks().hit(CoverageMark.REDIS_MESSAGE_HEARD);
+      world.coverage().hit(CoverageMark.REDIS_MESSAGE_HEARD);
       String message = channel + " " + item.key;
       if (item.isRefused || !item.channels.contains(channel) || !received.add(message)) {
         throw new Violation("a message comes once, and only if it was published", message);

@@ -39,7 +39,7 @@ public final class RedisWorkload {
   private static final int MAX_CONNECTIONS = 40;
 
   private static final int MAX_PIPELINE = 4;
-  private static final int LATE_COMMITS = 4;
+  private static final int MAX_RETURNED_COMMITS = 4;
 
   private final World world;
   private final SplittableRandom random;
@@ -48,11 +48,11 @@ public final class RedisWorkload {
   private final List<RedisKeySet> keySets = new ArrayList<>();
   private final CounterSessions counters;
   private final ListeningSessions listeners;
-  private final StalledPipelines stalled;
-  private final DatabaseSizeClient sizes;
+  private final StalledPipelines stalledPipelines;
+  private final DatabaseSizeClient databaseSizeClient;
   private final LargeJobClients largeJobs;
   private final HotKeyClients hotKeys;
-  private final FieldExpiryClients fields;
+  private final FieldExpiryClients fieldExpiryClients;
   private final BurstClients bursts;
   private SimulatedRedisPort.JobMode jobMode = SimulatedRedisPort.JobMode.ORDINARY;
   private Supplier<List<TxnChecker.DecidedCommit>> decidedCommits = List::of;
@@ -70,13 +70,13 @@ public final class RedisWorkload {
             world.randomStream(26_101, 0),
             stale -> ports.get(random.nextInt(ports.size())).connectLongLived(stale));
     this.listeners = new ListeningSessions(world, world.randomStream(26_102, 0), ports);
-    this.stalled = new StalledPipelines(world, world.randomStream(26_103, 0));
-    this.sizes = new DatabaseSizeClient(world, world.randomStream(26_104, 0), ports);
+    this.stalledPipelines = new StalledPipelines(world, world.randomStream(26_103, 0));
+    this.databaseSizeClient = new DatabaseSizeClient(world, world.randomStream(26_104, 0), ports);
     this.largeJobs =
         new LargeJobClients(
             world, world.randomStream(26_105, 0), () -> ports.get(random.nextInt(ports.size())));
     this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
-    this.fields = new FieldExpiryClients(world, world.randomStream(26_107, 0), ports);
+    this.fieldExpiryClients = new FieldExpiryClients(world, world.randomStream(26_107, 0), ports);
     this.bursts = new BurstClients(world, world.randomStream(26_108, 0), ports);
   }
 
@@ -98,7 +98,7 @@ public final class RedisWorkload {
   }
 
   /** Starts a round of the {@link HotKeyClients} or the {@link LargeJobClients}. */
-  public void observeLargeJobs() {
+  public void runLargeJobRound() {
     refreshPorts();
     if (jobMode == SimulatedRedisPort.JobMode.LARGE_WITHOUT_FAULTS) {
       hotKeys.begin();
@@ -111,7 +111,7 @@ public final class RedisWorkload {
   public List<Command> largeCommitsAfter(long nanos) {
     return decidedCommits.get().stream()
         .filter(it -> it.atNanos() > nanos && it.commit().getCommit().getLarge())
-        .limit(LATE_COMMITS)
+        .limit(MAX_RETURNED_COMMITS)
         .map(TxnChecker.DecidedCommit::commit)
         .toList();
   }
@@ -131,13 +131,13 @@ public final class RedisWorkload {
   /** Makes the {@link DatabaseSizeClient} change or count its keys. */
   public void countKeys() {
     refreshPorts();
-    sizes.begin();
+    databaseSizeClient.begin();
   }
 
   /** Makes one of the {@link FieldExpiryClients} send a command. */
-  public void useExpiringFields() {
+  public void runFieldExpiryOperation() {
     refreshPorts();
-    fields.begin();
+    fieldExpiryClients.begin();
   }
 
   /**
@@ -159,7 +159,8 @@ public final class RedisWorkload {
    * fields that balancers have yet to delete.
    */
   public List<String> pendingBackgroundWork() {
-    return Stream.concat(listeners.missingNotifications().stream(), fields.unreclaimed(leaders()))
+    return Stream.concat(
+            listeners.missingNotifications().stream(), fieldExpiryClients.unreclaimed(leaders()))
         .toList();
   }
 
@@ -181,7 +182,7 @@ public final class RedisWorkload {
     int kind = random.nextInt(20);
     if (kind == 0) {
       exchange(connection, generator.expiringList(keySet), _ -> {});
-      stalled.begin(ports.get(random.nextInt(ports.size())));
+      stalledPipelines.begin(ports.get(random.nextInt(ports.size())));
     } else if (kind < 4) {
       watchAndWrite(connection, keySet);
     } else {
@@ -252,12 +253,12 @@ public final class RedisWorkload {
 
   private void recordReply(SentStep step, String reply) {
     if (reply.startsWith("-TIMEOUT")) {
-      world.marks().hit(CoverageMark.REDIS_TIMEOUT);
+      world.coverage().hit(CoverageMark.REDIS_TIMEOUT);
     } else if (reply.startsWith("-TRYAGAIN")
         || reply.startsWith("-LOADING")
         || reply.startsWith("-EXECABORT")
         || reply.startsWith("-OOM")) {
-      world.marks().hit(CoverageMark.REDIS_REFUSED);
+      world.coverage().hit(CoverageMark.REDIS_REFUSED);
       step.refused = true;
     } else {
       step.reply = reply;
@@ -304,7 +305,7 @@ public final class RedisWorkload {
                   return;
                 }
                 if (replies.getLast().equals("null")) {
-                  world.marks().hit(CoverageMark.REDIS_WATCH_BROKEN);
+                  world.coverage().hit(CoverageMark.REDIS_WATCH_BROKEN);
                   sent.refused = true;
                 } else {
                   recordReply(sent, replies.getLast());
@@ -322,11 +323,11 @@ public final class RedisWorkload {
     return connections == 0
         && counters.isIdle()
         && listeners.isIdle()
-        && stalled.isIdle()
-        && sizes.isIdle()
+        && stalledPipelines.isIdle()
+        && databaseSizeClient.isIdle()
         && largeJobs.isIdle()
         && hotKeys.isIdle()
-        && fields.isIdle()
+        && fieldExpiryClients.isIdle()
         && bursts.isIdle()
         && ports.stream().allMatch(SimulatedRedisPort::isIdle);
   }
@@ -351,7 +352,7 @@ public final class RedisWorkload {
     for (String key : check(leaders(), "at the end", now, now)) {
       int slot = Slots.of(RedisKeys.of(0, ByteString.copyFromUtf8(key)));
       world
-          .marks()
+          .coverage()
           .hitIf(first.groupOf(slot) != last.groupOf(slot), CoverageMark.PARTS_IN_MOVED_SLOT);
     }
   }
@@ -363,7 +364,7 @@ public final class RedisWorkload {
   public void checkRestored(Collection<StateMachine> groups, long beganNanos, long endedNanos) {
     List<String> withParts =
         check(groups, "restored from the cut that began at " + beganNanos, beganNanos, endedNanos);
-    world.marks().hitIf(!withParts.isEmpty(), CoverageMark.PARTS_RESTORED);
+    world.coverage().hitIf(!withParts.isEmpty(), CoverageMark.PARTS_RESTORED);
   }
 
   /**
@@ -377,7 +378,7 @@ public final class RedisWorkload {
         group -> StateAudits.requireNoTransactionState(group, "no lock or intent is left"));
     largeJobs.checkStored(groups, where);
     StoredTrees stored = new StoredTrees(groups, 0, where);
-    fields.keys().forEach(stored::checkParts);
+    fieldExpiryClients.keys().forEach(stored::checkParts);
     List<String> withParts = new ArrayList<>();
     for (RedisKeySet keySet : keySets) {
       stored.checkParts(keySet.expiring);

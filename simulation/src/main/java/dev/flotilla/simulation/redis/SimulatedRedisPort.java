@@ -24,8 +24,8 @@ import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.RedisSession;
+import dev.flotilla.redis.session.SessionConnection;
 import dev.flotilla.redis.session.SessionContext;
-import dev.flotilla.redis.session.SessionPeer;
 import dev.flotilla.redis.tracking.TrackingMode;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
@@ -79,8 +79,8 @@ final class SimulatedRedisPort {
   private final List<SessionContext> sessions = new ArrayList<>();
 
   private final SplittableRandom clientRandom;
-  private final List<Connection> waiting = new ArrayList<>();
-  private final Set<ByteString> unavailable = new LinkedHashSet<>();
+  private final List<Connection> awaitingReplies = new ArrayList<>();
+  private final Set<ByteString> unwritableKeys = new LinkedHashSet<>();
   private final List<Runnable> largeStepTasks = new ArrayList<>();
   private boolean isEnablingNotifications;
   private boolean isReclaiming;
@@ -129,7 +129,7 @@ final class SimulatedRedisPort {
                 router,
                 random.split(),
                 hasFaults ? 5 * random.nextInt(3) : 0,
-                unavailable,
+                unwritableKeys,
                 this::onLargeStep),
             cache,
             RedisCommands.builder().build(),
@@ -153,8 +153,8 @@ final class SimulatedRedisPort {
   /** Makes this balancer's writes to a key of database 0 fail for a while. */
   void refuseWrites(String key, long nanos) {
     ByteString stored = RedisKeys.of(0, ByteString.copyFromUtf8(key));
-    unavailable.add(stored);
-    process.after(nanos, () -> unavailable.remove(stored));
+    unwritableKeys.add(stored);
+    process.after(nanos, () -> unwritableKeys.remove(stored));
   }
 
   /** Runs the task once, when a large job next sends a step. */
@@ -163,7 +163,7 @@ final class SimulatedRedisPort {
   }
 
   private void onLargeStep(StepRequest step) {
-    if (step.command()) {
+    if (step.isWrite()) {
       Command command = Protobufs.parse(Command.parser(), step.body());
       hasUnconfirmedReads &=
           !command.hasCommit() && command.getLargeStep().getKind() != LargeStep.Kind.KIND_RENEW;
@@ -176,7 +176,7 @@ final class SimulatedRedisPort {
   }
 
   /** Starts the periodic deletion of expired hash fields, unless it is already running. */
-  void reclaimFields() {
+  void startReclaimingExpiredFields() {
     if (!isReclaiming) {
       isReclaiming = true;
       loops.all.getFirst().execute(this::tick);
@@ -184,7 +184,7 @@ final class SimulatedRedisPort {
   }
 
   private void tick() {
-    engine.reclaimFields();
+    engine.removeExpiredHashFields();
     loops.all.getFirst().after(1_000_000_000, this::tick);
   }
 
@@ -230,7 +230,7 @@ final class SimulatedRedisPort {
 
   /** Fails the pending pipelines after the balancer's process has ended. */
   void breakConnections() {
-    List.copyOf(waiting).forEach(Connection::finish);
+    List.copyOf(awaitingReplies).forEach(Connection::finish);
   }
 
   boolean isIdle() {
@@ -241,7 +241,7 @@ final class SimulatedRedisPort {
    * A client connection that sends one pipeline at a time. A pipeline may arrive in two pieces, hit
    * a rate limit, or be followed by a half-close.
    */
-  final class Connection implements SessionPeer {
+  final class Connection implements SessionConnection {
     private final SimulatedLoops.Loop loop;
     private final RedisSession session;
     private final boolean isLongLived;
@@ -286,7 +286,7 @@ final class SimulatedRedisPort {
         finish();
         return;
       }
-      waiting.add(this);
+      awaitingReplies.add(this);
       expected = lines.size();
 
       loop.execute(() -> {
@@ -321,7 +321,7 @@ final class SimulatedRedisPort {
     void close() {
       isClosed = true;
       loop.execute(session::close);
-      if (waiting.contains(this)) {
+      if (awaitingReplies.contains(this)) {
         finish();
       }
     }
@@ -336,7 +336,7 @@ final class SimulatedRedisPort {
     }
 
     private void finish() {
-      waiting.remove(this);
+      awaitingReplies.remove(this);
       // Run the callback as a separate event, because the engine would swallow a violation that it
       // throws.
       world.timeline().after(0, () -> done.accept(replies));
@@ -347,7 +347,7 @@ final class SimulatedRedisPort {
       loop.requireCurrent();
       replies.add(command.reply());
       pushesBeforeReply = pushes.size();
-      if (replies.size() == expected && waiting.contains(this)) {
+      if (replies.size() == expected && awaitingReplies.contains(this)) {
         finish();
       }
     }
@@ -373,7 +373,7 @@ final class SimulatedRedisPort {
     @Override
     public boolean beginWaiting() {
       loop.requireCurrent();
-      world.marks().hit(CoverageMark.REDIS_POP_WAITED);
+      world.coverage().hit(CoverageMark.REDIS_POP_WAITED);
       return true;
     }
 
@@ -435,18 +435,18 @@ final class SimulatedRedisPort {
 
     @Override
     public void conflict() {
-      world.marks().hit(CoverageMark.REDIS_CONFLICT);
+      world.coverage().hit(CoverageMark.REDIS_CONFLICT);
     }
 
     /** Records that a batch of commands waited for another batch's claim (reservation) of a key. */
     @Override
     public void batchYielded() {
-      world.marks().hit(CoverageMark.REDIS_YIELDED_TO_CLAIM);
+      world.coverage().hit(CoverageMark.REDIS_YIELDED_TO_CLAIM);
     }
 
     @Override
     public void batchSplit() {
-      world.marks().hit(CoverageMark.REDIS_BATCH_SPLIT);
+      world.coverage().hit(CoverageMark.REDIS_BATCH_SPLIT);
     }
   }
 }

@@ -138,9 +138,11 @@ final class StoredTrees implements KeyView {
     }
     // The protobuf Part is a transaction's operations in one group, not a sub-record. A loose
     // snapshot reads in a single round, and queryOwn runs it as a node-internal query.
-    Part.Builder part = Part.newBuilder().addOps(Command.newBuilder().setRead(op));
+    Part.Builder subtransaction = Part.newBuilder().addOps(Command.newBuilder().setRead(op));
     Query query =
-        Query.newBuilder().setSnapshot(Snapshot.newBuilder().setPart(part).setLoose(true)).build();
+        Query.newBuilder()
+            .setSnapshot(Snapshot.newBuilder().setPart(subtransaction).setLoose(true))
+            .build();
     for (StateMachine group : groups) {
       QueryResult response =
           Protobufs.parse(QueryResult.parser(), group.queryOwn(query.toByteArray(), 0));

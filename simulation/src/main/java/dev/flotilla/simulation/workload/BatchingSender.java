@@ -33,7 +33,7 @@ final class BatchingSender {
   }
 
   CompletableFuture<KvAnswer> send(Router router, KvRequest request, CallOptions options) {
-    if (options.identity() != null || !request.command()) {
+    if (options.identity() != null || !request.isWrite()) {
       return router.execute(request, options);
     }
     List<KvRequest> batch = new ArrayList<>();

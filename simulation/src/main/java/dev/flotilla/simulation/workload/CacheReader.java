@@ -29,7 +29,7 @@ final class CacheReader extends SequentialClient {
   private static final long LONG_ROUND_TRIP_NANOS = 25_000_000;
 
   private final KeyHistory history;
-  private final SlotOwnership owners;
+  private final SlotOwnership slotOwnership;
   private final List<ByteString> hotKeys = new ArrayList<>();
 
   /** The number of changes in the history at earlier times, keyed by time. */
@@ -38,7 +38,7 @@ final class CacheReader extends SequentialClient {
   CacheReader(World world, WorkloadPlan plan, KvWorkload kv, SplittableRandom random) {
     super(world, plan, random);
     this.history = kv.keyHistory;
-    this.owners = kv.owners;
+    this.slotOwnership = kv.slotOwnership;
   }
 
   @Override
@@ -72,7 +72,7 @@ final class CacheReader extends SequentialClient {
 
   private void read(RouterProcess process, List<ByteString> keys) {
     long since = history.changeCount();
-    int ownershipChanges = owners.changeCount();
+    int ownershipChanges = slotOwnership.changeCount();
     new CheckedLookup(
             world,
             process,
@@ -80,7 +80,8 @@ final class CacheReader extends SequentialClient {
             found -> {
               history.checkSnapshot(keys, found.values(), since);
               for (int i = 0; i < keys.size(); i++) {
-                owners.checkCachedRead(found.group(i), Slots.of(keys.get(i)), ownershipChanges);
+                slotOwnership.checkCachedRead(
+                    found.group(i), Slots.of(keys.get(i)), ownershipChanges);
                 marks.hitIf(
                     found.group(i) != found.group(0), CoverageMark.CACHED_READ_OF_SEVERAL_GROUPS);
                 marks.hitIf(
@@ -92,7 +93,7 @@ final class CacheReader extends SequentialClient {
   }
 
   private boolean readStale(RouterProcess process, List<ByteString> keys) {
-    long roundTripNanos = process.router().distanceNanos();
+    long roundTripNanos = process.router().wanRttNanos();
     long oldest =
         world.timeline().nowNanos()
             - MAX_STALENESS_NANOS

@@ -35,14 +35,24 @@ import org.jspecify.annotations.Nullable;
 public final class ElasticWorkload extends Workload {
 
   private static final WorkloadPlan PERIODIC_CLIENT_PLAN =
-      new WorkloadPlan(1, 400, 1, 30, 0, 0, 0, 0, 0, 1);
+      new WorkloadPlan(
+          /* clients= */ 1,
+          /* operations= */ 400,
+          /* keys= */ 1,
+          /* thinkMillis= */ 30,
+          /* readPercent= */ 0,
+          /* conditionalWritePercent= */ 0,
+          /* ownSequenceNumbersPercent= */ 0,
+          /* leaseReadPercent= */ 0,
+          /* expiringPercent= */ 0,
+          /* sessionWindow= */ 1);
   private static final int EXTRA_REDIS_CLIENTS = 2;
   private static final int SATURATING_WRITERS = 12;
   private static final int MAX_SATURATING_WRITES = 900;
 
   private final MetadataChecker metaChecker;
-  private final KvWorkload kv;
-  private final MvccWorkload mvcc;
+  private final KvWorkload kvWorkload;
+  private final MvccWorkload mvccWorkload;
   private final List<SequentialClient> clients = new ArrayList<>();
   private final KeyWatchClient watch;
   private @Nullable TxnWorkload transactions;
@@ -60,37 +70,37 @@ public final class ElasticWorkload extends Workload {
       World world, WorkloadPlan plan, MetadataChecker metaChecker, boolean usesKeyspace) {
     super(world);
     this.metaChecker = metaChecker;
-    kv = new KvWorkload(world, plan, metaChecker);
+    kvWorkload = new KvWorkload(world, plan, metaChecker);
     boolean hasKeyspace = world.groups().contains(Topology.KEYSPACE);
-    mvcc =
+    mvccWorkload =
         new MvccWorkload(
             world,
             plan.resized(hasKeyspace && usesKeyspace ? 1 : 0, plan.operations()),
             hasKeyspace ? List.of(Topology.KEYSPACE) : List.of());
     SplittableRandom random = world.randomStream(9_900, 0);
-    clients.addAll(kv.clients());
-    clients.addAll(mvcc.clients());
-    clients.add(new ListClient(world, plan, kv, random.split()));
-    clients.add(new LegacyListClient(world, plan, kv.keyHistory, random.split()));
+    clients.addAll(kvWorkload.clients());
+    clients.addAll(mvccWorkload.clients());
+    clients.add(new ListClient(world, plan, kvWorkload, random.split()));
+    clients.add(new LegacyListClient(world, plan, kvWorkload.keyHistory, random.split()));
     clients.add(new MisroutedReader(world, plan, metaChecker, random.split()));
     clients.add(new LateRetryClient(world, plan, random.split()));
-    watchers.addAll(mvcc.watchers);
-    watch = new KeyWatchClient(world, kv.keyHistory, random.split());
+    watchers.addAll(mvccWorkload.watchers);
+    watch = new KeyWatchClient(world, kvWorkload.keyHistory, random.split());
   }
 
   /** Makes the clients of the sharded store send their writes in batches. */
   public void sendBatches() {
-    BatchingSender batches = new BatchingSender(world, kv.keyHistory);
-    kv.setSender(batches::send);
+    BatchingSender batches = new BatchingSender(world, kvWorkload.keyHistory);
+    kvWorkload.setSender(batches::send);
   }
 
   @Override
   public void addCacheReaders() {
-    clients.addAll(kv.newCacheReaders());
+    clients.addAll(kvWorkload.newCacheReaders());
   }
 
   public TxnWorkload addTransactions(WorkloadPlan plan) {
-    transactions = new TxnWorkload(world, plan, kv.transactions, kv.keyHistory);
+    transactions = new TxnWorkload(world, plan, kvWorkload.txnChecker, kvWorkload.keyHistory);
     clients.addAll(transactions.clients());
     return transactions;
   }
@@ -111,7 +121,7 @@ public final class ElasticWorkload extends Workload {
     for (int i = 0; i < plan.clients() + EXTRA_REDIS_CLIENTS; i++) {
       addRepeatingClient(workload::begin, plan, random.split());
     }
-    for (int i = 0; i < EXTRA_REDIS_CLIENTS && world.hasCaches(); i++) {
+    for (int i = 0; i < EXTRA_REDIS_CLIENTS && world.hasReadCaches(); i++) {
       addRepeatingClient(
           workload::runCounterOperation, KvWorkload.FAST_CLIENT_PLAN, random.split());
     }
@@ -129,17 +139,17 @@ public final class ElasticWorkload extends Workload {
    * Adds clients that test large jobs (Redis commands that run as multi-step transactions). Must be
    * called after {@link #addRedis}.
    */
-  public void addLargeJobs(boolean onlyHotKeys) {
+  public void addLargeTransactions(boolean onlyHotKeys) {
     RedisWorkload workload = Objects.requireNonNull(redis);
-    workload.useLargeJobs(kv.transactions, onlyHotKeys);
+    workload.useLargeJobs(kvWorkload.txnChecker, onlyHotKeys);
     addRepeatingClient(
-        workload::observeLargeJobs, PERIODIC_CLIENT_PLAN, world.randomStream(25_002, 0));
+        workload::runLargeJobRound, PERIODIC_CLIENT_PLAN, world.randomStream(25_002, 0));
   }
 
   /** Adds clients that test the expiry of hash fields. Must be called after {@link #addRedis}. */
   public void addFieldExpiry() {
     addRepeatingClient(
-        Objects.requireNonNull(redis)::useExpiringFields,
+        Objects.requireNonNull(redis)::runFieldExpiryOperation,
         KvWorkload.FAST_CLIENT_PLAN,
         world.randomStream(25_003, 0));
   }
@@ -166,11 +176,12 @@ public final class ElasticWorkload extends Workload {
   }
 
   @Override
-  public List<String> unfinished() {
+  public List<String> pendingWork() {
     if (redis != null) {
       return redis.isIdle()
           ? Stream.concat(
-                  redis.pendingBackgroundWork().stream(), kv.transactions.unfinished().stream())
+                  redis.pendingBackgroundWork().stream(),
+                  kvWorkload.txnChecker.unfinished().stream())
               .toList()
           : List.of("Redis commands are still under way");
     }
@@ -184,15 +195,15 @@ public final class ElasticWorkload extends Workload {
 
   @Override
   public CommandChecker checker(int group) {
-    if (group == Topology.META) {
+    if (group == Topology.METADATA_GROUP) {
       return metaChecker;
     }
     if (group == Topology.KEYSPACE) {
-      return mvcc.checker(group);
+      return mvccWorkload.checker(group);
     }
     return world.isMvccGroup(group)
-        ? new MvccCommandChecker(group, world.marks())
-        : kv.checker(group);
+        ? new MvccCommandChecker(group, world.coverage())
+        : kvWorkload.checker(group);
   }
 
   @Override
@@ -202,7 +213,7 @@ public final class ElasticWorkload extends Workload {
   }
 
   /** Writes continuously to one slot of a move. The writes are not part of the checked history. */
-  public void saturate(Move move, int millis) {
+  public void saturateMigratingSlot(Move move, int millis) {
     BitSet slots = new BitSet();
     move.getSlotsList().forEach(slots::set);
     String tag =
@@ -213,11 +224,11 @@ public final class ElasticWorkload extends Workload {
             .orElseThrow();
     long untilNanos = world.timeline().nowNanos() + TimeUnit.MILLISECONDS.toNanos(millis);
     for (int i = 0; i < SATURATING_WRITERS; i++) {
-      saturate(tag, move.getSource(), untilNanos);
+      saturateMigratingSlot(tag, move.getSource(), untilNanos);
     }
   }
 
-  private void saturate(String tag, int source, long untilNanos) {
+  private void saturateMigratingSlot(String tag, int source, long untilNanos) {
     if (world.timeline().nowNanos() > untilNanos || ++saturatingWrites > MAX_SATURATING_WRITES) {
       return;
     }
@@ -235,23 +246,23 @@ public final class ElasticWorkload extends Workload {
             .execute(write, CallOptions.DEFAULT)
             .thenAccept(response -> {
               world
-                  .marks()
+                  .coverage()
                   .hitIf(
                       response instanceof KvAnswer.Written && response.group() != source,
                       CoverageMark.SATURATED_SLOT_MOVED);
-              process.execute(() -> saturate(tag, source, untilNanos));
+              process.execute(() -> saturateMigratingSlot(tag, source, untilNanos));
             });
   }
 
   @Override
   Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
-    return kv.burstWrite(balancer, number, random);
+    return kvWorkload.burstWrite(balancer, number, random);
   }
 
   @Override
   public void beginFinalRead() {
-    kv.beginFinalRead();
-    mvcc.beginFinalRead();
+    kvWorkload.beginFinalRead();
+    mvccWorkload.beginFinalRead();
     watch.stayConnected();
     if (transactions != null) {
       transactions.beginFinalRead();
@@ -263,15 +274,15 @@ public final class ElasticWorkload extends Workload {
 
   @Override
   public boolean isFinalReadComplete() {
-    return kv.isFinalReadComplete()
-        && mvcc.isFinalReadComplete()
+    return kvWorkload.isFinalReadComplete()
+        && mvccWorkload.isFinalReadComplete()
         && watch.hasCaughtUp()
         && (transactions == null || transactions.isFinalReadComplete());
   }
 
   @Override
   public String finalReadProgress() {
-    return kv.finalReadProgress() + "; " + mvcc.finalReadProgress() + "; " + watch;
+    return kvWorkload.finalReadProgress() + "; " + mvccWorkload.finalReadProgress() + "; " + watch;
   }
 
   @Override
@@ -279,8 +290,8 @@ public final class ElasticWorkload extends Workload {
     if (quotas != null) {
       quotas.checkAtEnd();
     }
-    return kv.checkHistory()
-        + mvcc.checkHistory()
+    return kvWorkload.checkHistory()
+        + mvccWorkload.checkHistory()
         + (transactions == null ? 0 : transactions.checkHistory())
         + (redis == null ? 0 : redis.checkHistory());
   }

@@ -61,7 +61,7 @@ final class GroupWatcher {
   /** Whether reads are linearizable instead of stale. */
   private boolean finalRead;
 
-  private long position = 1;
+  private long nextRevision = 1;
 
   /** The log index up to which all events have been received. */
   private long index;
@@ -82,8 +82,8 @@ final class GroupWatcher {
     this.longPolls = random.nextBoolean();
   }
 
-  long position() {
-    return position;
+  long nextRevision() {
+    return nextRevision;
   }
 
   /** Switches to reading from the leader, because a removed replica may lag forever. */
@@ -96,7 +96,7 @@ final class GroupWatcher {
         Query.newBuilder()
             .setEvents(
                 ReadEvents.newBuilder()
-                    .setRevision(position)
+                    .setRevision(nextRevision)
                     .setKey(key)
                     .setRangeEnd(rangeEnd)
                     .setPrevKv(true))
@@ -117,10 +117,10 @@ final class GroupWatcher {
 
   private void onReply(@Nullable Reply reply) {
     if (reply != null) {
-      world.marks().hitIf(isWaiting, expected.longPollMark());
+      world.coverage().hitIf(isWaiting, expected.longPollMark());
       QueryResult result = Protobufs.parse(QueryResult.parser(), reply.getResult());
       world.check(() -> check(result));
-      boolean caughtUp = position > result.getRevision();
+      boolean caughtUp = nextRevision > result.getRevision();
       index = caughtUp ? Math.max(index, reply.getIndex()) : index;
       isWaiting = longPolls && caughtUp;
     }
@@ -129,23 +129,23 @@ final class GroupWatcher {
 
   private void check(QueryResult result) {
     if (result.getStatus() == Status.STATUS_COMPACTED) {
-      if (!expected.mayBeCompacted.test(position)) {
+      if (!expected.mayBeCompacted.test(nextRevision)) {
         throw new Violation(
-            "only compacted history is refused", "revision " + position + ": " + result);
+            "only compacted history is refused", "revision " + nextRevision + ": " + result);
       }
-      world.marks().hit(expected.compactedMark());
-      position = result.getCompactRevision();
+      world.coverage().hit(expected.compactedMark());
+      nextRevision = result.getCompactRevision();
       return;
     }
     EventPage page = result.getEvents();
-    List<Event> wanted = expected.events.apply(position, page.getNextRevision());
-    if (page.getNextRevision() < position
+    List<Event> wanted = expected.events.apply(nextRevision, page.getNextRevision());
+    if (page.getNextRevision() < nextRevision
         || page.getNextOffset() != 0
         || !page.getEventsList().stream().map(expected.normalizer).toList().equals(wanted)) {
       throw new Violation(
           "a watcher gets every event once, in order, and revisions whole",
-          "from %d: %s, not %s".formatted(position, result, wanted));
+          "from %d: %s, not %s".formatted(nextRevision, result, wanted));
     }
-    position = page.getNextRevision();
+    nextRevision = page.getNextRevision();
   }
 }

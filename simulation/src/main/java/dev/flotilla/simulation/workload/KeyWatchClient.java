@@ -72,7 +72,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
             new DirectFeeds(router, loop, CallOptions.DEFAULT),
             loop,
             CallOptions.DEFAULT);
-    world.marks().hitIf(position.isPresent(), CoverageMark.WATCH_RESUMED);
+    world.coverage().hitIf(position.isPresent(), CoverageMark.WATCH_RESUMED);
     KeyWatch watch = watches.watch(KeyInterval.ofPrefix(KeyHistory.CHECKED_PREFIX), position, this);
     watch.start();
     poll(
@@ -120,7 +120,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
   }
 
   @Override
-  public void changed(List<Event> events, WatchPosition next) {
+  public void onChanges(List<Event> events, WatchPosition next) {
     position = Optional.of(next);
     events.forEach(event -> world.check(() -> check(event)));
   }
@@ -143,7 +143,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
     }
     // Record whether the watch has followed a key whose slot migrated to another group.
     world
-        .marks()
+        .coverage()
         .hitIf(
             expectedIndex > 0
                 && changes.get(expectedIndex - 1).group() != changes.get(expectedIndex).group(),
@@ -152,7 +152,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
   }
 
   @Override
-  public void reached(WatchPosition next) {
+  public void onProgress(WatchPosition next) {
     position = Optional.of(next);
     history
         .byKey()
@@ -172,11 +172,11 @@ final class KeyWatchClient implements KeyWatch.Listener {
   }
 
   @Override
-  public void missed(WatchPosition next) {
-    world.marks().hit(CoverageMark.WATCH_MISSED_CHANGES);
+  public void onResumedAfterLoss(WatchPosition next) {
+    world.coverage().hit(CoverageMark.WATCH_MISSED_CHANGES);
     seen.clear();
     hasStartPosition = false;
-    reached(next);
+    onProgress(next);
   }
 
   /**
@@ -194,7 +194,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
   }
 
   @Override
-  public void ended() {
+  public void onEnded() {
     world.report(new Violation("a watch lasts until it is closed", toString()));
   }
 }

@@ -41,13 +41,23 @@ public final class KvWorkload extends Workload {
    * balancer's read cache could be wrong.
    */
   static final WorkloadPlan FAST_CLIENT_PLAN =
-      new WorkloadPlan(1, 2_000, 1, 10, 100, 0, 0, 0, 0, 1);
+      new WorkloadPlan(
+          /* clients= */ 1,
+          /* operations= */ 2_000,
+          /* keys= */ 1,
+          /* thinkMillis= */ 10,
+          /* readPercent= */ 100,
+          /* conditionalWritePercent= */ 0,
+          /* ownSequenceNumbersPercent= */ 0,
+          /* leaseReadPercent= */ 0,
+          /* expiringPercent= */ 0,
+          /* sessionWindow= */ 1);
 
   private static final ByteString WATCHED_PREFIX = KeyHistory.CHECKED_PREFIX;
 
   final KeyHistory keyHistory = new KeyHistory();
-  final SlotOwnership owners;
-  final TxnChecker transactions;
+  final SlotOwnership slotOwnership;
+  final TxnChecker txnChecker;
   private final WorkloadPlan plan;
   private final Recorder recorder;
   private final List<SimulatedClient> clients = new ArrayList<>();
@@ -59,21 +69,26 @@ public final class KvWorkload extends Workload {
 
   public KvWorkload(World world, WorkloadPlan plan, MetadataChecker metaChecker) {
     super(world);
-    this.owners = new SlotOwnership(world.marks(), metaChecker);
-    this.transactions = new TxnChecker(world, owners, keyHistory);
+    this.slotOwnership = new SlotOwnership(world.coverage(), metaChecker);
+    this.txnChecker = new TxnChecker(world, slotOwnership, keyHistory);
     this.plan = plan;
     this.recorder =
         new Recorder(
             () -> world.timeline().nowNanos(),
             new Recorder.Bounds(plan.clients() + FINAL_READERS, 400));
     Operations operations = new Operations(plan, recorder, world.plan().raft().leaseReads());
-    ReadFreshnessCheck reads = new ReadFreshnessCheck(world::report);
+    ReadFreshnessCheck freshnessCheck = new ReadFreshnessCheck(world::report);
     for (int i = 0; i < plan.clients(); i++) {
       clients.add(
           new SimulatedClient(
-              world, plan, operations, recorder.worker(), reads, world.randomStream(9_000 + i, 0)));
+              world,
+              plan,
+              operations,
+              recorder.worker(),
+              freshnessCheck,
+              world.randomStream(9_000 + i, 0)));
     }
-    if (!world.topology().hasMeta()) {
+    if (!world.topology().hasMetadataGroup()) {
       world.groups().forEach(this::watch);
     }
     this.finalReader = recorder.worker();
@@ -109,7 +124,8 @@ public final class KvWorkload extends Workload {
   @Override
   public KvCommandChecker checker(int group) {
     return checkers.computeIfAbsent(
-        group, _ -> new KvCommandChecker(group, world.marks(), owners, keyHistory, transactions));
+        group,
+        _ -> new KvCommandChecker(group, world.coverage(), slotOwnership, keyHistory, txnChecker));
   }
 
   @Override
@@ -153,7 +169,7 @@ public final class KvWorkload extends Workload {
   }
 
   private boolean hasCaughtUp(GroupWatcher watcher) {
-    return watcher.position() > checker(watcher.group).lastChangeIndex();
+    return watcher.nextRevision() > checker(watcher.group).lastChangeIndex();
   }
 
   @Override

@@ -32,7 +32,7 @@ final class LegacyListClient extends SequentialClient {
     super(world, plan, random);
     this.history = history;
     this.groups =
-        world.topology().ring().stream()
+        world.topology().ringGroups().stream()
             .map(group -> new GroupRequests(world, group.id(), random.split()))
             .toList();
   }

@@ -27,22 +27,22 @@ final class ListClient extends SequentialClient {
   private static final CallOptions OPTIONS = new CallOptions(2_000_000_000L, null);
   private static final long TIMEOUT_MILLIS = 3_000;
 
-  private final KvWorkload kv;
+  private final KvWorkload kvWorkload;
   private final SortedMap<ByteString, ByteString> listed = new TreeMap<>(RangeOrder.BYTES);
   private long changesAtStart;
   private long migrationsAtStart;
 
-  ListClient(World world, WorkloadPlan plan, KvWorkload kv, SplittableRandom random) {
+  ListClient(World world, WorkloadPlan plan, KvWorkload kvWorkload, SplittableRandom random) {
     super(world, plan, random);
-    this.kv = kv;
+    this.kvWorkload = kvWorkload;
   }
 
   @Override
   void begin() {
     busy = true;
     listed.clear();
-    changesAtStart = kv.keyHistory.changeCount();
-    migrationsAtStart = kv.owners.activations();
+    changesAtStart = kvWorkload.keyHistory.changeCount();
+    migrationsAtStart = kvWorkload.slotOwnership.completedMigrations();
     readPage(ALL, 3 + random.nextInt(2 * plan.keys()));
   }
 
@@ -77,8 +77,10 @@ final class ListClient extends SequentialClient {
       readPage(ALL.startingAt(next), limit);
       return;
     }
-    marks.hitIf(kv.owners.activations() > migrationsAtStart, CoverageMark.LIST_ACROSS_MOVE);
-    kv.keyHistory.checkList(listed, changesAtStart);
+    marks.hitIf(
+        kvWorkload.slotOwnership.completedMigrations() > migrationsAtStart,
+        CoverageMark.LIST_ACROSS_MOVE);
+    kvWorkload.keyHistory.checkList(listed, changesAtStart);
     end();
   }
 

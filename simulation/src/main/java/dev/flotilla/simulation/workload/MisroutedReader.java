@@ -33,7 +33,7 @@ final class MisroutedReader extends SequentialClient {
   void begin() {
     ClusterState state = metaChecker.state();
     if (state != null) {
-      for (Move move : state.moves().values()) {
+      for (Move move : state.slotMoves().values()) {
         read(random.nextBoolean() ? move.getSource() : move.getTarget());
       }
     }

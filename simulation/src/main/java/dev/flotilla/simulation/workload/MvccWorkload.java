@@ -32,7 +32,7 @@ public final class MvccWorkload extends Workload {
 
   public MvccWorkload(World world, WorkloadPlan plan, List<Integer> groups) {
     super(world);
-    groups.forEach(group -> checkers.put(group, new MvccCommandChecker(group, world.marks())));
+    groups.forEach(group -> checkers.put(group, new MvccCommandChecker(group, world.coverage())));
     Map<Integer, MvccClient.HighWatermark> watermarks = new TreeMap<>();
     for (int i = 0; i < plan.clients() + groups.size(); i++) {
       int group = groups.get(i % groups.size());
@@ -99,7 +99,8 @@ public final class MvccWorkload extends Workload {
         && finalReaders.values().stream().allMatch(reader -> reader.completedCount() == 1)
         && watchers.stream()
             .allMatch(watcher ->
-                watcher.position() > finalRevisions.getOrDefault(watcher.group, Long.MAX_VALUE));
+                watcher.nextRevision()
+                    > finalRevisions.getOrDefault(watcher.group, Long.MAX_VALUE));
   }
 
   @Override

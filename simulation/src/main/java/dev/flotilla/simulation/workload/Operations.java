@@ -62,14 +62,14 @@ final class Operations {
 
   private final WorkloadPlan plan;
   private final Recorder recorder;
-  private final boolean leases;
+  private final boolean allowsLeaseReads;
   private final Map<String, Long> revisions = new TreeMap<>();
   private long valueCounter;
 
-  Operations(WorkloadPlan plan, Recorder recorder, boolean leases) {
+  Operations(WorkloadPlan plan, Recorder recorder, boolean allowsLeaseReads) {
     this.plan = plan;
     this.recorder = recorder;
-    this.leases = leases;
+    this.allowsLeaseReads = allowsLeaseReads;
   }
 
   static String key(int number) {
@@ -77,7 +77,7 @@ final class Operations {
   }
 
   static Operation read(String key, Consistency consistency) {
-    KvRequest get = KvRequest.Read.ofValue(bytes(key), KvRequest.INLINE_BYTES, consistency);
+    KvRequest get = KvRequest.Read.ofValue(bytes(key), KvRequest.SMALL_RESPONSE_BYTES, consistency);
     return new Operation(key, get, new Action.Get());
   }
 
@@ -104,7 +104,7 @@ final class Operations {
   }
 
   private Operation get(String key, SplittableRandom random) {
-    boolean lease = leases && random.nextInt(100) < plan.leasePercent();
+    boolean lease = allowsLeaseReads && random.nextInt(100) < plan.leaseReadPercent();
     return read(key, lease ? Consistency.LEASE : Consistency.LINEARIZABLE);
   }
 
@@ -148,7 +148,7 @@ final class Operations {
   }
 
   private Condition condition(String key, SplittableRandom random) {
-    if (random.nextInt(100) >= plan.comparePercent()) {
+    if (random.nextInt(100) >= plan.conditionalWritePercent()) {
       return Condition.NONE;
     }
     return switch (random.nextInt(4)) {
@@ -188,12 +188,12 @@ final class Operations {
           case KvAnswer.Found found -> found.revision();
           case KvAnswer.ConditionFailed failed -> failed.revision();
           case KvAnswer.OutOfBounds refused -> refused.revision();
-          case KvAnswer.Returned returned -> returned.revision();
+          case KvAnswer.WrittenWithValue returned -> returned.revision();
           case KvAnswer.Absent _,
               KvAnswer.Keys _,
-              KvAnswer.Sums _,
+              KvAnswer.KeySizes _,
               KvAnswer.KeyCounts _,
-              KvAnswer.DueKeys _,
+              KvAnswer.ExpiredFieldKeys _,
               KvAnswer.Failed _ ->
               0;
           // Only transactions get these responses.
@@ -215,9 +215,12 @@ final class Operations {
       case KvAnswer.OutOfBounds refused ->
           new Answer.BelowMinimum(refused.revision(), refused.value());
       case KvAnswer.Absent absent -> new Answer.Absent();
-      case KvAnswer.Returned returned ->
+      case KvAnswer.WrittenWithValue returned ->
           new Answer.Found(name(returned.value()), returned.revision());
-      case KvAnswer.Keys _, KvAnswer.Sums _, KvAnswer.KeyCounts _, KvAnswer.DueKeys _ ->
+      case KvAnswer.Keys _,
+          KvAnswer.KeySizes _,
+          KvAnswer.KeyCounts _,
+          KvAnswer.ExpiredFieldKeys _ ->
           throw new IllegalArgumentException("unexpected key list");
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ ->
           throw new IllegalArgumentException("unexpected answer of a transaction");

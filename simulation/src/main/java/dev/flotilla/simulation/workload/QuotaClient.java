@@ -55,7 +55,7 @@ final class QuotaClient extends SequentialClient {
   private static final int CACHE_KEYS = 100;
 
   private final MetadataChecker metaChecker;
-  private final Consumer<Quota> operator;
+  private final Consumer<Quota> setQuota;
 
   /**
    * Whether the only write of each tenant or adjacent key took effect. Writes with an unknown
@@ -66,10 +66,10 @@ final class QuotaClient extends SequentialClient {
   private int operations;
 
   QuotaClient(
-      World world, WorkloadPlan plan, MetadataChecker metaChecker, Consumer<Quota> operator) {
+      World world, WorkloadPlan plan, MetadataChecker metaChecker, Consumer<Quota> setQuota) {
     super(world, plan, world.randomStream(26_000, 0));
     this.metaChecker = metaChecker;
-    this.operator = operator;
+    this.setQuota = setQuota;
   }
 
   private static Quota.Builder quota(String prefix, long bytes) {
@@ -116,10 +116,10 @@ final class QuotaClient extends SequentialClient {
     if (state != null
         && state.quotas().stream().map(Quota::getPrefix).noneMatch(quota.getPrefix()::equals)) {
       if (random.nextInt(3) > 0) {
-        operator.accept(quota);
+        setQuota.accept(quota);
       }
     } else if (random.nextInt(60) == 0) {
-      operator.accept(quota.toBuilder().clearBytes().build());
+      setQuota.accept(quota.toBuilder().clearBytes().build());
     }
   }
 

@@ -18,7 +18,7 @@ abstract class SequentialClient {
 
   SequentialClient(World world, WorkloadPlan plan, SplittableRandom random) {
     this.world = world;
-    this.marks = world.marks();
+    this.marks = world.coverage();
     this.plan = plan;
     this.random = random;
     this.remainingOperations = plan.operations();

@@ -45,8 +45,8 @@ final class SimulatedClient extends SequentialClient {
   private static final int MAX_UNACKNOWLEDGED = 5;
 
   private final Operations operations;
-  private final Recorder.Worker worker;
-  private final ReadFreshnessCheck reads;
+  private final Recorder.Worker historyRecorder;
+  private final ReadFreshnessCheck freshnessCheck;
   private final boolean assignsOwnSeq;
   private final long clientIdHigh;
   private final long clientIdLow;
@@ -66,14 +66,14 @@ final class SimulatedClient extends SequentialClient {
       World world,
       WorkloadPlan plan,
       Operations operations,
-      Recorder.Worker worker,
-      ReadFreshnessCheck reads,
+      Recorder.Worker historyRecorder,
+      ReadFreshnessCheck freshnessCheck,
       SplittableRandom random) {
     super(world, plan, random);
     this.operations = operations;
-    this.worker = worker;
-    this.reads = reads;
-    this.assignsOwnSeq = random.nextInt(100) < plan.ownIdentityPercent();
+    this.historyRecorder = historyRecorder;
+    this.freshnessCheck = freshnessCheck;
+    this.assignsOwnSeq = random.nextInt(100) < plan.ownSequenceNumbersPercent();
     this.clientIdHigh = random.nextLong();
     this.clientIdLow = random.nextLong() | 1;
   }
@@ -96,7 +96,7 @@ final class SimulatedClient extends SequentialClient {
     }
     busy = true;
     @Nullable CallerIdentity identity = null;
-    if (assignsOwnSeq && operation.request().command()) {
+    if (assignsOwnSeq && operation.request().isWrite()) {
       boolean reuse =
           seq > 0
               && operation.action() instanceof Action.Put
@@ -105,9 +105,9 @@ final class SimulatedClient extends SequentialClient {
       identity = new CallerIdentity(clientIdHigh, clientIdLow, seq, Math.min(ackedBelow, seq));
     }
     Recorder.Pending pending =
-        operation.isRecorded() ? worker.begin(operation.key(), operation.action()) : null;
+        operation.isRecorded() ? historyRecorder.begin(operation.key(), operation.action()) : null;
     attempt(
-        new Call(operation, identity, pending, reads.begin(operation.key())),
+        new Call(operation, identity, pending, freshnessCheck.begin(operation.key())),
         random.nextInt(1_000),
         1);
   }
@@ -116,7 +116,7 @@ final class SimulatedClient extends SequentialClient {
       Operations.Operation operation,
       @Nullable CallerIdentity identity,
       Recorder.@Nullable Pending pending,
-      ReadFreshnessCheck.Watermark watermark) {}
+      ReadFreshnessCheck.Watermark newestAtStart) {}
 
   private void attempt(Call call, int balancerIndex, int attempt) {
     Balancer balancer = world.balancers().get(balancerIndex % world.balancers().size());
@@ -132,7 +132,12 @@ final class SimulatedClient extends SequentialClient {
   private void onResponse(Call call, int balancerIndex, int attempt, KvAnswer response) {
     world
         .trace()
-        .event(0, call.operation().action().describe(), worker.process(), response.term(), attempt);
+        .event(
+            0,
+            call.operation().action().describe(),
+            historyRecorder.process(),
+            response.term(),
+            attempt);
     if (response instanceof KvAnswer.Failed failed) {
       marks.hit(
           failed.outcome() == OutcomeCode.UNKNOWN
@@ -147,7 +152,7 @@ final class SimulatedClient extends SequentialClient {
     }
     marks.hitIf(attempt > 1, CoverageMark.CLIENT_RETRY_APPLIED);
     operations.recordRevision(call.operation().key(), response);
-    reads.checkResponse(call.operation().key(), call.watermark(), response);
+    freshnessCheck.checkResponse(call.operation().key(), call.newestAtStart(), response);
     recordCoverage(call, response);
     if (seq - unknownSeq >= MAX_UNACKNOWLEDGED) {
       unknownSeq = 0;
@@ -163,7 +168,7 @@ final class SimulatedClient extends SequentialClient {
       case KvAnswer.Found found -> {
         marks.hit(CoverageMark.READ_FOUND);
         marks.hitIf(
-            call.watermark().term() != 0 && found.term() > call.watermark().term(),
+            call.newestAtStart().term() != 0 && found.term() > call.newestAtStart().term(),
             CoverageMark.READ_AFTER_CHANGE_OF_LEADER);
         marks.hitIf(call.operation().isLeaseRead(), CoverageMark.LEASE_READ_ANSWERED);
       }
@@ -175,12 +180,12 @@ final class SimulatedClient extends SequentialClient {
           marks.hitIf(call.operation().isConditional(), CoverageMark.COMPARE_SUCCEEDED);
       case KvAnswer.OutOfBounds refused -> marks.hit(CoverageMark.COUNTER_OUT_OF_BOUNDS);
       // A delete or a TTL update returned the key's value.
-      case KvAnswer.Returned returned -> marks.hit(CoverageMark.VALUE_TAKEN);
+      case KvAnswer.WrittenWithValue returned -> marks.hit(CoverageMark.VALUE_TAKEN);
       // Failures, and the responses to listings and transactions, have no coverage mark here.
       case KvAnswer.Keys _,
-          KvAnswer.Sums _,
+          KvAnswer.KeySizes _,
           KvAnswer.KeyCounts _,
-          KvAnswer.DueKeys _,
+          KvAnswer.ExpiredFieldKeys _,
           KvAnswer.Failed _,
           KvAnswer.Committed _,
           KvAnswer.OpFailed _,

@@ -52,7 +52,7 @@ final class TxnCaller {
   TxnCaller(World world, WorkloadPlan plan, SplittableRandom random) {
     this.world = world;
     this.random = random;
-    this.assignsOwnSeq = random.nextInt(100) < plan.ownIdentityPercent();
+    this.assignsOwnSeq = random.nextInt(100) < plan.ownSequenceNumbersPercent();
     this.id = random.nextLong() | 1;
   }
 
@@ -67,12 +67,12 @@ final class TxnCaller {
 
   void send(KvRequest request, Consumer<Result> done) {
     CallerIdentity identity =
-        assignsOwnSeq && request.command() ? new CallerIdentity(id, id, ++seq, 0) : null;
+        assignsOwnSeq && request.isWrite() ? new CallerIdentity(id, id, ++seq, 0) : null;
     Call call = new Call(request, identity, done);
     call.send();
     if (identity != null && random.nextInt(DUPLICATE_ONE_IN) == 0) {
       // Send the same sequence number through a second router concurrently.
-      world.marks().hit(CoverageMark.NUMBER_AT_TWO_ROUTERS);
+      world.coverage().hit(CoverageMark.NUMBER_AT_TWO_ROUTERS);
       call.send();
     }
   }
@@ -123,7 +123,7 @@ final class TxnCaller {
           throw new Violation("valid requests are accepted", request + " got " + response);
         }
         world
-            .marks()
+            .coverage()
             .hitIf(failed.code() == FailureCode.KEY_LOCKED, CoverageMark.LOCKED_UNTIL_DEADLINE);
         onFailure(failed.outcome().isUnknown());
         return;
@@ -176,7 +176,7 @@ final class TxnCaller {
       if (inDoubt && identity != null && attempts < MAX_ATTEMPTS) {
         send();
       } else {
-        world.marks().hitIf(inDoubt && request.command(), CoverageMark.TXN_OUTCOME_UNKNOWN);
+        world.coverage().hitIf(inDoubt && request.isWrite(), CoverageMark.TXN_OUTCOME_UNKNOWN);
         done.accept(new Result(inDoubt ? TxnOutcome.UNKNOWN : TxnOutcome.REFUSED, null));
       }
     }

@@ -32,7 +32,7 @@ final class TxnOps {
     String tag = "";
     for (int i = 0; i < count; i++) {
       if (i % SHARES_SLOT_EVERY != SHARES_SLOT_EVERY - 1) {
-        int group = topology.ring().get(i % topology.ring().size()).id();
+        int group = topology.ringGroups().get(i % topology.ringGroups().size()).id();
         String tagPrefix = name + i + ".";
         tag =
             IntStream.iterate(0, n -> n + 1)

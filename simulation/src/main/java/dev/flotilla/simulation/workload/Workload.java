@@ -47,7 +47,7 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
    * Describes the transactions and cleanup work that are still outstanding, or returns an empty
    * list if there are none.
    */
-  public List<String> unfinished() {
+  public List<String> pendingWork() {
     return List.of();
   }
 

@@ -9,10 +9,10 @@ package dev.flotilla.simulation.workload;
  * @param keys the number of keys, each of which is checked independently
  * @param thinkMillis the mean pause between a client's operations
  * @param readPercent the percentage of operations that are reads
- * @param comparePercent the percentage of writes that are conditional
- * @param ownIdentityPercent the percentage of clients that assign their own sequence numbers and
- *     retry through other balancers
- * @param leasePercent the percentage of reads that may use the leader's read lease
+ * @param conditionalWritePercent the percentage of writes that are conditional
+ * @param ownSequenceNumbersPercent the percentage of clients that assign their own sequence numbers
+ *     and retry through other balancers
+ * @param leaseReadPercent the percentage of reads that may use the leader's read lease
  * @param expiringPercent the percentage of operations on keys with a TTL, which are not checked for
  *     linearizability
  * @param sessionWindow the number of responses that a slot keeps per client to deduplicate retries
@@ -23,9 +23,9 @@ public record WorkloadPlan(
     int keys,
     int thinkMillis,
     int readPercent,
-    int comparePercent,
-    int ownIdentityPercent,
-    int leasePercent,
+    int conditionalWritePercent,
+    int ownSequenceNumbersPercent,
+    int leaseReadPercent,
     int expiringPercent,
     int sessionWindow) {
 
@@ -36,9 +36,9 @@ public record WorkloadPlan(
         keys,
         thinkMillis,
         readPercent,
-        comparePercent,
-        ownIdentityPercent,
-        leasePercent,
+        conditionalWritePercent,
+        ownSequenceNumbersPercent,
+        leaseReadPercent,
         expiringPercent,
         sessionWindow);
   }

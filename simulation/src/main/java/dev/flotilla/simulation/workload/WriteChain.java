@@ -46,7 +46,7 @@ public final class WriteChain {
      * Returns whether the key is in the MVCC group {@link Topology#KEYSPACE} rather than the
      * sharded store.
      */
-    public boolean isInKeyspace() {
+    public boolean isInEtcdKeyspace() {
       return number % 3 == 0;
     }
   }
@@ -107,7 +107,7 @@ public final class WriteChain {
 
   /** Sends or retries a write. Retries are idempotent, so they need no deduplication. */
   private void send(Write write) {
-    if (write.isInKeyspace()) {
+    if (write.isInEtcdKeyspace()) {
       if (write.number % WRITES_PER_LEASE_GRANT == 0) {
         keyspace.send(request(MvccRequests.grant(0, 100_000)), 2, _ -> {});
       }

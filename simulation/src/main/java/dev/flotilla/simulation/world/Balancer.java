@@ -18,7 +18,7 @@ public final class Balancer {
   private final World world;
   private final int id;
   private RouterProcess process;
-  private boolean correctRing = true;
+  private boolean correctSlotTable = true;
   private int startCount = 1;
   private Consumer<RouterProcess> onStart = _ -> {};
 
@@ -83,8 +83,8 @@ public final class Balancer {
   }
 
   /** Returns whether the balancer was started with the same slot table as the nodes. */
-  public boolean hasCorrectRing() {
-    return correctRing;
+  public boolean hasCorrectSlotTable() {
+    return correctSlotTable;
   }
 
   /**
@@ -92,22 +92,22 @@ public final class Balancer {
    * group, the balancer instead keeps its last layout (slot table and group members) and stops
    * following slot migrations.
    */
-  public void restartWithWrongRing() {
+  public void restartWithWrongSlotTable() {
     restart(false);
   }
 
-  private void restart(boolean withCorrectRing) {
-    correctRing = withCorrectRing;
+  private void restart(boolean withCorrectTable) {
+    correctSlotTable = withCorrectTable;
     Topology topology = world.topology();
     Layout initialLayout = topology.layout();
-    if (topology.hasMeta()) {
+    if (topology.hasMetadataGroup()) {
       initialLayout = router().layout();
-    } else if (!correctRing) {
+    } else if (!correctSlotTable) {
       initialLayout = new Layout(World.CLUSTER, topology.wrongSlots(), initialLayout.groups());
     }
     process.end();
     startCount++;
-    world.marks().hitOnce(CoverageMark.BALANCER_RESTARTED);
+    world.coverage().hitOnce(CoverageMark.BALANCER_RESTARTED);
     process = start(initialLayout);
     onStart.accept(process);
     world.trace().event(id, "restart", startCount, 0, 0);
@@ -131,9 +131,9 @@ public final class Balancer {
     RouterProcess started =
         new RouterProcess(
             world, id, layout, world.timeline()::nowNanos, world.randomStream(id, startCount));
-    if (!world.topology().hasMeta()) {
+    if (!world.topology().hasMetadataGroup()) {
       pollMembers(started);
-    } else if (correctRing) {
+    } else if (correctSlotTable) {
       // Keep the router's layout up to date from the metadata group.
       var _ = MetaLayout.follow(started.router(), started.environment());
     }

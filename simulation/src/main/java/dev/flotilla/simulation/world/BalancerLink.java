@@ -31,7 +31,7 @@ final class BalancerLink implements NodeChannel {
 
   private final World world;
   private final RouterProcess process;
-  private final int balancer;
+  private final int senderId;
   private final int node;
   private final TreeMap<Long, Pending> pending = new TreeMap<>();
   private long lastId;
@@ -42,7 +42,7 @@ final class BalancerLink implements NodeChannel {
   BalancerLink(World world, RouterProcess process, int node) {
     this.world = world;
     this.process = process;
-    this.balancer = process.endpoint();
+    this.senderId = process.endpoint();
     this.node = node;
   }
 
@@ -62,7 +62,7 @@ final class BalancerLink implements NodeChannel {
       int timeoutMillis,
       Consumer<Reply> onReply) {
     boolean isLogged =
-        consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL && world.hasCaches();
+        consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL && world.hasReadCaches();
     sendThroughFilter(
         Request.newBuilder()
             .setGroup(group)
@@ -79,13 +79,13 @@ final class BalancerLink implements NodeChannel {
    */
   @Override
   public long roundTripNanos() {
-    return Math.max(1, 2 * world.network().distances().oneWayNanos(balancer, node));
+    return Math.max(1, 2 * world.network().interSiteLinks().oneWayNanos(senderId, node));
   }
 
   private void sendThroughFilter(Request.Builder request, Consumer<Reply> onReply) {
     Consumer<Reply> replyHandler = isRollCall(request) ? onReply : process.maybeDelayed(onReply);
     world
-        .filter()
+        .requestFilter()
         .intercept(process, node, request, replyHandler, filtered -> send(request, filtered));
   }
 
@@ -114,10 +114,10 @@ final class BalancerLink implements NodeChannel {
         () -> complete(id, failureReply(ErrorCode.ERROR_CODE_TIMEOUT, command)));
     Runnable arrival = () -> arrive(bytes, id, connectionId);
     Runnable delivery =
-        isRollCall(request) ? () -> world.host(node).rollCalls.deliver(arrival) : arrival;
+        isRollCall(request) ? () -> world.host(node).delayedRollCalls.deliver(arrival) : arrival;
     world
         .network()
-        .sendOverConnection(balancer, node, bytes.size(), delivery, () -> reset(connectionId));
+        .sendOverConnection(senderId, node, bytes.size(), delivery, () -> reset(connectionId));
   }
 
   private static boolean isRollCall(RequestOrBuilder request) {
@@ -134,7 +134,7 @@ final class BalancerLink implements NodeChannel {
       world
           .timeline()
           .after(
-              REFUSAL_NANOS + world.network().distances().oneWayNanos(node, balancer),
+              REFUSAL_NANOS + world.network().interSiteLinks().oneWayNanos(node, senderId),
               () -> complete(id, failureReply(ErrorCode.ERROR_CODE_UNAVAILABLE, false)));
       return;
     }
@@ -143,7 +143,7 @@ final class BalancerLink implements NodeChannel {
     ReplyChannel channel = new ReplyChannel(host, connectionId, request);
     // The sender may be a node's router. A node calls the metadata group as an ordinary client, and
     // the other groups with privileged internal requests (submitOwn).
-    if (Topology.isNode(balancer) && request.getGroup() != Topology.META) {
+    if (Topology.isNode(senderId) && request.getGroup() != Topology.METADATA_GROUP) {
       host.runtime().submitOwn(channel, batch);
     } else {
       host.runtime().submit(channel, batch);
@@ -252,7 +252,7 @@ final class BalancerLink implements NodeChannel {
                   .network()
                   .sendOverConnection(
                       node,
-                      balancer,
+                      senderId,
                       bytes.size(),
                       () -> deliverReplies(bytes),
                       () -> reset(connectionId)));

@@ -22,7 +22,7 @@ final class DelayedRollCalls {
   }
 
   void deliver(Runnable arrival) {
-    if (!world.hasCaches() || random.nextInt(3) > 0) {
+    if (!world.hasReadCaches() || random.nextInt(3) > 0) {
       arrival.run();
       return;
     }
@@ -44,7 +44,7 @@ final class DelayedRollCalls {
    */
   void release() {
     while (!delayed.isEmpty()) {
-      world.marks().hitOnce(CoverageMark.ROLL_CALL_INSIDE_A_PASS);
+      world.coverage().hitOnce(CoverageMark.ROLL_CALL_INSIDE_A_PASS);
       delayed.remove().run();
     }
   }

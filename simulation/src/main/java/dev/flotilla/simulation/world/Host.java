@@ -50,7 +50,7 @@ public final class Host {
       int startNumber,
       NodeEnvironment environment,
       NodeRuntime runtime,
-      SimulatedTransport port,
+      SimulatedTransport transport,
       List<SimulatedThread> threads) {}
 
   /** The exit code and reason of a process that exited without being killed. */
@@ -66,7 +66,7 @@ public final class Host {
    * The roll calls (the balancers' quorum checks for cached reads) that wait to be delivered during
    * a pass.
    */
-  final DelayedRollCalls rollCalls;
+  final DelayedRollCalls delayedRollCalls;
 
   private final HostClock clock;
   private final HostReplicas replicas;
@@ -87,9 +87,9 @@ public final class Host {
     this.world = world;
     this.id = id;
     this.clock = clock;
-    this.rollCalls = new DelayedRollCalls(world, id);
+    this.delayedRollCalls = new DelayedRollCalls(world, id);
     this.replicas = new HostReplicas(world, this, machines);
-    this.off = id > world.topology().firstNodes();
+    this.off = id > world.topology().initialNodes();
     disk.setFaults(diskFaults);
   }
 
@@ -259,7 +259,7 @@ public final class Host {
   }
 
   Transport.@Nullable Receiver receiver() {
-    return process == null ? null : process.port().receiver();
+    return process == null ? null : process.transport().receiver();
   }
 
   /**
@@ -336,13 +336,13 @@ public final class Host {
     powerCut = false;
     storageFailed = false;
     exit = null;
-    SimulatedTransport port = new SimulatedTransport(world, this, startNumber);
+    SimulatedTransport transport = new SimulatedTransport(world, this, startNumber);
 
     NodeEnvironment environment =
         new NodeEnvironment(
             clock,
             disk,
-            port,
+            transport,
             new SeededStreams(world.random().longAt(id, startNumber) ^ startCount));
     NodeRuntime runtime;
     try {
@@ -355,7 +355,7 @@ public final class Host {
               BackgroundWork.INLINE);
     } catch (HostDiskFaults.PowerCut e) {
       clock.takeDiskDelayNanos();
-      world.trace().note(id, "power cut while starting");
+      world.trace().message(id, "power cut while starting");
       startLater();
       return;
     } catch (IOException | RuntimeException e) {
@@ -382,11 +382,11 @@ public final class Host {
       worker.onWork(threads.getLast()::wake);
     }
     threads.add(snapshots);
-    process = new NodeProcess(startNumber, environment, runtime, port, threads);
+    process = new NodeProcess(startNumber, environment, runtime, transport, threads);
     replicas.onRecovered(runtime);
     world.trace().event(id, "start", startNumber, 0, 0);
     withoutDiskFaults(() -> world.observer().onStarted(this));
-    port.start(runtime.receiver());
+    transport.start(runtime.receiver());
     world.notifyConnected(this);
     threads.forEach(SimulatedThread::wake);
   }
@@ -423,7 +423,7 @@ public final class Host {
       }
       disk.syncDirectory("");
     });
-    world.trace().note(id, "wipe");
+    world.trace().message(id, "wipe");
   }
 
   /**

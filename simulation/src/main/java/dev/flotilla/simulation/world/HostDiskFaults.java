@@ -85,7 +85,7 @@ public final class HostDiskFaults implements SimulatedDisk.Faults {
         maybeCutPower();
         // Deliver the delayed roll calls (the balancers' quorum checks for cached reads) while the
         // node waits for the disk.
-        host.rollCalls.release();
+        host.delayedRollCalls.release();
         if (syncNanos > 0 && host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
           host.clock().addDiskDelay(syncNanos);
         }

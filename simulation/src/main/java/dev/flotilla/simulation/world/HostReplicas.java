@@ -63,7 +63,7 @@ public final class HostReplicas {
   }
 
   /** Returns the groups whose replicas store transaction locks or commit decisions. */
-  public Set<Integer> unfinishedGroups() {
+  public Set<Integer> groupsWithUnfinishedTransactions() {
     Set<Integer> groups = new TreeSet<>();
     stateMachines.forEach((group, machine) -> {
       if (!deleting.contains(group) && !machine.unfinished().isEmpty()) {
@@ -109,7 +109,7 @@ public final class HostReplicas {
     bootstraps.put(group, new Bootstrap(initialMembers, replica.isNew()));
     deleting.remove(group);
     world.addReplica(host.id(), group);
-    world.marks().hit(CoverageMark.REPLICA_OPENED_WHILE_RUNNING);
+    world.coverage().hit(CoverageMark.REPLICA_OPENED_WHILE_RUNNING);
     world.trace().event(host.id(), "open", group, 0, 0);
     return host.runtime().openReplica(spec(group));
   }
@@ -127,7 +127,7 @@ public final class HostReplicas {
         .deleteReplica(group, replica.incarnation())
         .thenAccept(deleted -> {
           if (deleted) {
-            world.marks().hit(CoverageMark.REPLICA_DELETED);
+            world.coverage().hit(CoverageMark.REPLICA_DELETED);
             world.removeReplica(host.id(), group);
           }
         });
@@ -140,7 +140,7 @@ public final class HostReplicas {
         "g" + group,
         bootstrap.initialMembers(),
         bootstrap.isNew(),
-        group == Topology.META ? MAX_META_COMMAND_BYTES : MAX_COMMAND_BYTES,
+        group == Topology.METADATA_GROUP ? MAX_META_COMMAND_BYTES : MAX_COMMAND_BYTES,
         directory -> {
           StateMachine machine =
               world.observer().withChecks(host, group, machines.open(host, group, directory));

@@ -25,5 +25,13 @@ public record LinkConditions(
 
   /** A fast local network without faults. */
   public static final LinkConditions RELIABLE =
-      new LinkConditions(100_000, 200_000, 0, 0, 0, 0, 0, true);
+      new LinkConditions(
+          /* delayNanos= */ 100_000,
+          /* jitterNanos= */ 200_000,
+          /* lossPerMillion= */ 0,
+          /* duplicatePerMillion= */ 0,
+          /* replayPerMillion= */ 0,
+          /* slowPerMillion= */ 0,
+          /* slowNanos= */ 0,
+          /* ordered= */ true);
 }

@@ -41,29 +41,29 @@ public final class RouterProcess implements Executor {
   private final class CacheCoverage implements CacheEvents {
     @Override
     public void onHit(int keys) {
-      world.marks().hitIf(keys > 0, CoverageMark.CACHE_HIT);
+      world.coverage().hitIf(keys > 0, CoverageMark.CACHE_HIT);
     }
 
     @Override
     public void onFallback(int keys) {
       // The cache could not serve the read, and left it to the leader.
-      world.marks().hit(CoverageMark.CACHE_PASSED_READ_ON);
+      world.coverage().hit(CoverageMark.CACHE_PASSED_READ_ON);
     }
 
     @Override
     public void onStaleRead(int keys) {
-      world.marks().hit(CoverageMark.STALE_READ_ANSWERED);
+      world.coverage().hit(CoverageMark.STALE_READ_ANSWERED);
     }
 
     @Override
     public void onSpeculativeRead() {
       // A guess is a speculative read: a write ran on a cached record that may be stale.
-      world.marks().hit(CoverageMark.GUESS_TAKEN);
+      world.coverage().hit(CoverageMark.GUESS_TAKEN);
     }
 
     @Override
     public void onGroupInvalidated() {
-      world.marks().hit(CoverageMark.CACHE_EMPTIED);
+      world.coverage().hit(CoverageMark.CACHE_EMPTIED);
     }
   }
 
@@ -151,7 +151,7 @@ public final class RouterProcess implements Executor {
     this.world = world;
     this.endpoint = endpoint;
     this.random = random;
-    this.rollCallLog = new RollCallLog(world.marks());
+    this.rollCallLog = new RollCallLog(world.coverage());
     this.environment = new RouterEnvironment(ticker, this::after, random);
     this.router =
         new Router(
@@ -162,7 +162,7 @@ public final class RouterProcess implements Executor {
             new RouterEvents() {
               @Override
               public void retried(int group, RetryReason reason) {
-                world.marks().hit(CoverageMark.RETRIED);
+                world.coverage().hit(CoverageMark.RETRIED);
               }
             },
             Coordinator::new);
@@ -186,7 +186,7 @@ public final class RouterProcess implements Executor {
   public RollCalls openCache() {
     if (cache == null) {
       RollCalls opened = newCache(this::after);
-      router.readThrough(task -> execute(() -> task.accept(opened)));
+      router.setReadCaches(task -> execute(() -> task.accept(opened)));
       cache = opened;
     }
     return cache;
@@ -195,7 +195,7 @@ public final class RouterProcess implements Executor {
   /** Creates an additional cache for the event loop on which the given timer runs its tasks. */
   public RollCalls newCache(RouterEnvironment.Timer loop) {
     IntFunction<GroupView.@Nullable Leader> leaders =
-        world.hasCaches()
+        world.hasReadCaches()
             ? new UnreliableLeaderHints(world, router, random.split())
             : router::leaderOf;
     NodeConnections nodes = world.overlapsRollCalls() ? new InflatedLatency(links) : links;
@@ -217,7 +217,7 @@ public final class RouterProcess implements Executor {
    * different thread than roll-call replies, and may be overtaken by them.
    */
   Consumer<Reply> maybeDelayed(Consumer<Reply> onReply) {
-    if (!world.hasCaches() || cache == null || random.nextInt(5) > 0) {
+    if (!world.hasReadCaches() || cache == null || random.nextInt(5) > 0) {
       return onReply;
     }
     long delayNanos = random.nextLong(MAX_REPLY_DELAY_NANOS);
@@ -225,8 +225,8 @@ public final class RouterProcess implements Executor {
   }
 
   /**
-   * Returns the log of roll calls, which is filled only if the run {@linkplain World#hasCaches has
-   * caches}.
+   * Returns the log of roll calls, which is filled only if the run {@linkplain World#hasReadCaches
+   * has caches}.
    */
   public RollCallLog rollCallLog() {
     return rollCallLog;

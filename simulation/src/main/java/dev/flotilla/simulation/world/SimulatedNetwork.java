@@ -38,22 +38,22 @@ public final class SimulatedNetwork {
   /** The packet loss of each endpoint. */
   private final Map<Integer, Integer> packetLossPercent = new TreeMap<>();
 
-  private final CoverageMarks marks;
-  private final InterSiteLinks distances;
+  private final CoverageMarks coverage;
+  private final InterSiteLinks interSiteLinks;
   private LinkConditions conditions = LinkConditions.RELIABLE;
   private boolean healed;
-  private long cutCount;
+  private long linkCutCount;
   private long connectionMessageCount;
 
   SimulatedNetwork(
       Timeline timeline,
       DeterministicRandom random,
-      CoverageMarks marks,
-      InterSiteLinks distances) {
-    this.distances = distances;
+      CoverageMarks coverage,
+      InterSiteLinks interSiteLinks) {
+    this.interSiteLinks = interSiteLinks;
     this.timeline = timeline;
     this.random = random;
-    this.marks = marks;
+    this.coverage = coverage;
   }
 
   public void setConditions(LinkConditions conditions) {
@@ -61,9 +61,9 @@ public final class SimulatedNetwork {
   }
 
   /** Drops all messages in one direction until {@link #restoreLink}, including those in flight. */
-  public void cut(int from, int to) {
+  public void cutLink(int from, int to) {
     cutLinks.add(pair(from, to));
-    cutCount++;
+    linkCutCount++;
   }
 
   /**
@@ -78,8 +78,8 @@ public final class SimulatedNetwork {
     return packetLossPercent.getOrDefault(endpoint, 0) > 0;
   }
 
-  public InterSiteLinks distances() {
-    return distances;
+  public InterSiteLinks interSiteLinks() {
+    return interSiteLinks;
   }
 
   public LinkConditions conditions() {
@@ -92,8 +92,8 @@ public final class SimulatedNetwork {
   }
 
   /** Returns how many times any link has been cut. */
-  public long cutCount() {
-    return cutCount;
+  public long linkCutCount() {
+    return linkCutCount;
   }
 
   public void restoreLink(int from, int to) {
@@ -104,12 +104,12 @@ public final class SimulatedNetwork {
   public void healPermanently() {
     cutLinks.clear();
     packetLossPercent.clear();
-    distances.heal();
+    interSiteLinks.heal();
     conditions = LinkConditions.RELIABLE;
     healed = true;
   }
 
-  public boolean isCut(int from, int to) {
+  public boolean isLinkCut(int from, int to) {
     return cutLinks.contains(pair(from, to));
   }
 
@@ -118,18 +118,18 @@ public final class SimulatedNetwork {
     LinkState link = link(from, to, kind);
     long bits = nextBits(from, to, kind, link);
     if (occurs(bits, conditions.lossPerMillion())) {
-      marks.hitOnce(CoverageMark.MESSAGE_LOST);
+      coverage.hitOnce(CoverageMark.MESSAGE_LOST);
       return;
     }
     deliver(from, to, link, bits, bytes, delivery);
     bits = DeterministicRandom.next(bits);
     if (occurs(bits, conditions.duplicatePerMillion())) {
-      marks.hitOnce(CoverageMark.MESSAGE_REPEATED);
+      coverage.hitOnce(CoverageMark.MESSAGE_REPEATED);
       deliver(from, to, link, DeterministicRandom.next(bits), bytes, delivery);
     }
     bits = DeterministicRandom.next(bits);
     if (occurs(bits, conditions.replayPerMillion())) {
-      marks.hitOnce(CoverageMark.OLD_MESSAGE_REPLAYED);
+      coverage.hitOnce(CoverageMark.OLD_MESSAGE_REPLAYED);
       timeline.after(
           DeterministicRandom.below(DeterministicRandom.next(bits), MAX_REPLAY_NANOS),
           () -> {
@@ -155,11 +155,11 @@ public final class SimulatedNetwork {
             timeline.nowNanos()
                 + delay(DeterministicRandom.next(bits))
                 + retransmissionDelay(from, to, bits)
-                + distances.transmit(from, to, bytes));
+                + interSiteLinks.transmit(from, to, bytes));
     link.lastArrivalNanos = at;
     timeline.at(at, () -> arrive(from, to, delivery));
     if (occurs(bits, conditions.lossPerMillion())) {
-      marks.hitOnce(CoverageMark.MESSAGE_LOST);
+      coverage.hitOnce(CoverageMark.MESSAGE_LOST);
       timeline.at(at, onReset);
     }
   }
@@ -176,7 +176,7 @@ public final class SimulatedNetwork {
         random.longAt(streamId, links.computeIfAbsent(streamId, _ -> new LinkState()).sent++);
     long retransmitNanos = retransmissionDelay(from, to, bits);
     timeline.after(
-        delay(bits) + retransmitNanos + distances.oneWayNanos(from, to),
+        delay(bits) + retransmitNanos + interSiteLinks.oneWayNanos(from, to),
         () -> arrive(from, to, () -> delivery.accept(retransmitNanos > 0)));
   }
 
@@ -195,7 +195,7 @@ public final class SimulatedNetwork {
         timeline.nowNanos()
             + delay(bits)
             + retransmissionDelay(from, to, bits)
-            + distances.transmit(from, to, bytes);
+            + interSiteLinks.transmit(from, to, bytes);
     if (conditions.ordered()) {
       at = Math.max(at, link.lastArrivalNanos);
       link.lastArrivalNanos = at;
@@ -204,8 +204,8 @@ public final class SimulatedNetwork {
   }
 
   private void arrive(int from, int to, Runnable delivery) {
-    if (isCut(from, to)) {
-      marks.hitOnce(CoverageMark.MESSAGE_LOST);
+    if (isLinkCut(from, to)) {
+      coverage.hitOnce(CoverageMark.MESSAGE_LOST);
       return;
     }
     delivery.run();

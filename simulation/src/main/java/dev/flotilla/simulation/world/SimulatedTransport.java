@@ -45,7 +45,7 @@ final class SimulatedTransport implements Transport {
    */
   @Override
   public long wanRttNanos(int node) {
-    return RoundTrip.distance(2 * world.network().distances().oneWayNanos(host.id(), node));
+    return RoundTrip.wanRtt(2 * world.network().interSiteLinks().oneWayNanos(host.id(), node));
   }
 
   @Override
@@ -78,7 +78,7 @@ final class SimulatedTransport implements Transport {
         });
     // Deliver the delayed roll calls (the balancers' quorum checks for cached reads) in the middle
     // of the node's work.
-    host.rollCalls.release();
+    host.delayedRollCalls.release();
   }
 
   private Consumer<Runnable> route(int toNode, StreamKind kind, MessageLite message) {

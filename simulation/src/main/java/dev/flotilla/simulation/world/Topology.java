@@ -23,7 +23,7 @@ import java.util.concurrent.ConcurrentHashMap;
  * @param groups the initial members of each group, by group id
  * @param balancers the number of balancers, whose ids start at {@link #FIRST_BALANCER}
  * @param zones the number of zones, to which nodes are assigned round-robin, or 0 if there are none
- * @param firstNodes the number of nodes in the initial configuration; the others are spares that
+ * @param initialNodes the number of nodes in the initial configuration; the others are spares that
  *     are off until they join
  * @param siteLinks one link per pair of zones if the zones are sites (distant data centers), and
  *     otherwise empty
@@ -33,10 +33,10 @@ public record Topology(
     SortedMap<Integer, SortedSet<Integer>> groups,
     int balancers,
     int zones,
-    int firstNodes,
+    int initialNodes,
     List<SiteLink> siteLinks) {
   /** The id of the metadata group. A cluster that has this group runs the control plane. */
-  public static final int META = 99;
+  public static final int METADATA_GROUP = 99;
 
   /** The id of the etcd-compatible MVCC group in a cluster that has a metadata group. */
   public static final int KEYSPACE = 98;
@@ -65,8 +65,8 @@ public record Topology(
       SortedMap<Integer, SortedSet<Integer>> groups,
       int balancers,
       int zones,
-      int firstNodes) {
-    this(nodes, groups, balancers, zones, firstNodes, List.of());
+      int initialNodes) {
+    this(nodes, groups, balancers, zones, initialNodes, List.of());
   }
 
   public boolean hasSites() {
@@ -103,16 +103,16 @@ public record Topology(
     return Objects.requireNonNull(groups.get(group), "no such group");
   }
 
-  public boolean hasMeta() {
-    return groups.containsKey(META);
+  public boolean hasMetadataGroup() {
+    return groups.containsKey(METADATA_GROUP);
   }
 
   /** Returns the initial groups of the consistent-hash ring, which own the slots. */
-  public List<RingGroup> ring() {
-    return ring("g");
+  public List<RingGroup> ringGroups() {
+    return ringGroups("g");
   }
 
-  private List<RingGroup> ring(String prefix) {
+  private List<RingGroup> ringGroups(String prefix) {
     return groups.headMap(KEYSPACE).keySet().stream()
         .map(group -> new RingGroup(group, prefix + group, 1))
         .toList();
@@ -126,7 +126,7 @@ public record Topology(
   private GroupView view(int group) {
     return new GroupView(
         group,
-        group == META ? GroupView.META : "g" + group,
+        group == METADATA_GROUP ? GroupView.META : "g" + group,
         group < KEYSPACE ? GroupKind.KV : GroupKind.MVCC,
         members(group).stream().map(node -> new GroupView.Member(node, address(node))).toList());
   }
@@ -145,6 +145,6 @@ public record Topology(
 
   private SlotTable slots(String prefix) {
     // Tables are cached, because assigning 16,384 slots often takes longer than a whole run.
-    return TABLES.computeIfAbsent(prefix + groups.keySet(), _ -> Ring.table(ring(prefix), 1));
+    return TABLES.computeIfAbsent(prefix + groups.keySet(), _ -> Ring.table(ringGroups(prefix), 1));
   }
 }

@@ -59,7 +59,7 @@ public final class Trace {
     events.add(new Event(timeline.nowNanos(), count++, endpoint, label, a, b, c));
   }
 
-  public void note(int endpoint, String label) {
+  public void message(int endpoint, String label) {
     event(endpoint, label, 0, 0, 0);
   }
 

@@ -51,13 +51,14 @@ public final class World {
   private final Map<Integer, List<Integer>> groupsByNode = new TreeMap<>();
 
   private final List<Balancer> balancers = new ArrayList<>();
-  private final Set<Integer> mvccGroups = new TreeSet<>(List.of(Topology.KEYSPACE, Topology.META));
+  private final Set<Integer> mvccGroups =
+      new TreeSet<>(List.of(Topology.KEYSPACE, Topology.METADATA_GROUP));
   private Consumer<Host> onStart = _ -> {};
-  private RequestFilter filter = RequestFilter.NONE;
+  private RequestFilter requestFilter = RequestFilter.NONE;
   private final RunObserver observer;
-  private final CoverageMarks marks = new CoverageMarks();
+  private final CoverageMarks coverage = new CoverageMarks();
   private final boolean overlapsRollCalls;
-  private boolean hasCaches;
+  private boolean hasReadCaches;
   private @Nullable Violation violation;
 
   public World(
@@ -70,7 +71,7 @@ public final class World {
     this.plan = plan;
     this.network =
         new SimulatedNetwork(
-            timeline, random, marks, new InterSiteLinks(plan.topology(), timeline));
+            timeline, random, coverage, new InterSiteLinks(plan.topology(), timeline));
     Topology topology = plan.topology();
     topology.groups().forEach((group, nodes) -> nodesByGroup.put(group, new TreeSet<>(nodes)));
     for (int id = 1; id <= topology.nodes(); id++) {
@@ -93,8 +94,8 @@ public final class World {
     timeline.after(millis * 1_000_000, action);
   }
 
-  public CoverageMarks marks() {
-    return marks;
+  public CoverageMarks coverage() {
+    return coverage;
   }
 
   /** Returns the first violation, or null if there is none. */
@@ -105,7 +106,7 @@ public final class World {
   public void report(Violation found) {
     if (violation == null) {
       violation = found;
-      trace.note(0, "VIOLATION " + found.getMessage());
+      trace.message(0, "VIOLATION " + found.getMessage());
     }
   }
 
@@ -218,10 +219,10 @@ public final class World {
    * (ReadIndex-style quorum checks) that validate the caches.
    */
   public void openCaches() {
-    hasCaches = true;
+    hasReadCaches = true;
     for (Balancer balancer : balancers) {
       balancer.onStart(process -> {
-        if (!topology().hasMeta()) {
+        if (!topology().hasMetadataGroup()) {
           // Without a metadata group, set the feature level (the cluster-wide version that enables
           // new formats) directly.
           process.router().learnLevel(Levels.NEWEST);
@@ -231,8 +232,8 @@ public final class World {
     }
   }
 
-  public boolean hasCaches() {
-    return hasCaches;
+  public boolean hasReadCaches() {
+    return hasReadCaches;
   }
 
   /**
@@ -240,15 +241,15 @@ public final class World {
    * flight.
    */
   boolean overlapsRollCalls() {
-    return hasCaches && overlapsRollCalls;
+    return hasReadCaches && overlapsRollCalls;
   }
 
-  public void setFilter(RequestFilter other) {
-    filter = other;
+  public void setRequestFilter(RequestFilter other) {
+    requestFilter = other;
   }
 
-  RequestFilter filter() {
-    return filter;
+  RequestFilter requestFilter() {
+    return requestFilter;
   }
 
   public SimulatedNetwork network() {
@@ -315,7 +316,7 @@ public final class World {
   }
 
   private long detectionNanos(Host peer, int recipient) {
-    return DISCONNECT_DETECTION_NANOS + network.distances().oneWayNanos(peer.id(), recipient);
+    return DISCONNECT_DETECTION_NANOS + network.interSiteLinks().oneWayNanos(peer.id(), recipient);
   }
 
   private void notifyPeer(Host peer, Host recipient, ObjIntConsumer<Transport.Receiver> notice) {
@@ -323,7 +324,7 @@ public final class World {
         detectionNanos(peer, recipient.id()),
         () -> {
           Transport.Receiver receiver = recipient.receiver();
-          if (receiver != null && !network.isCut(peer.id(), recipient.id())) {
+          if (receiver != null && !network.isLinkCut(peer.id(), recipient.id())) {
             notice.accept(receiver, peer.id());
           }
         });

@@ -118,7 +118,7 @@ final class DeterminismTest {
         "dev/flotilla/backup/format/ObjectStore refers to java/nio/file/AccessDeniedException",
         "only words an error");
     HARMLESS.put(
-        "dev/flotilla/backup/archive/ParallelWork uses"
+        "dev/flotilla/backup/archive/OrderedExecutor uses"
             + " java/util/concurrent/CompletableFuture.supplyAsync(Ljava/util/function/Supplier;"
             + "Ljava/util/concurrent/Executor;)Ljava/util/concurrent/CompletableFuture;",
         "is given an executor, and the simulator's runs each task at once");

@@ -27,7 +27,7 @@ final class AnswerMutants {
                 "PendingProposals",
                 "if (head == null || head.index() != index || head.term() != term) {",
                 "if (head == null || head.index() != index) {")
-            .edit("Replica", "requests.onLeadershipLost(applyQueue.targetIndex());", ""),
+            .edit("Replica", "requests.onLeadershipLost(applyQueue.durableCommitIndex());", ""),
         Mutant.of(
                 "timeout-said-not-applied",
                 "H31",

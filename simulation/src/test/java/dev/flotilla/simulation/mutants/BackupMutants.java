@@ -21,10 +21,10 @@ final class BackupMutants {
             .in(Focus.DESERTED_LEADERS)
             .edit(
                 "ReplicaCuts",
-                "var hash = applyQueue.hashAt(",
-                "if (end.getIndex() > 0) { return CompletableFuture.completedFuture(confirmed.build()); } var hash = applyQueue.hashAt("),
+                "var hash = applyQueue.stateHashAt(",
+                "if (end.getIndex() > 0) { return CompletableFuture.completedFuture(confirmed.build()); } var hash = applyQueue.stateHashAt("),
         of("no-floor", "a restored cluster counts on from the highest number of its backup")
-            .edit("Rebuild", "Math.max(floor, options.minFloor())", "highest + 1"),
+            .edit("Rebuild", "Math.max(floor, options.minStartIndex())", "highest + 1"),
         of("manifest-first", "a backup's manifest is stored before its objects")
             .edit(
                 "ObjectUpload",

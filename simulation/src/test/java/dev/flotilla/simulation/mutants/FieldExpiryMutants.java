@@ -9,7 +9,7 @@ final class FieldExpiryMutants {
   static List<Mutant> all() {
     return List.of(
         of("field-expiry-not-stored", "a read hides due fields without a commit")
-            .edit("LiveHashes", "context.expireFields(key, hash::save);", ""),
+            .edit("LazyFieldExpiry", "context.expireFields(key, hash::save);", ""),
         of("field-expiry-unchecked", "the commit of an expiry overwrites later changes")
             .edit(
                 "JobTrace",
@@ -29,7 +29,7 @@ final class FieldExpiryMutants {
                 "FieldExpiry.keyExpiryOf(type, value, effectiveExpiryMillis)",
                 "effectiveExpiryMillis"),
         of("deadline-below-watermark", "a slower clock sets deadlines that have expired")
-            .edit("LiveHashes", "fields == null ? 0 : fields.watermark()", "0"),
+            .edit("LazyFieldExpiry", "fields == null ? 0 : fields.watermark()", "0"),
         of("backlog-not-indexed", "fields that a read has expired are never removed")
             .edit(
                 "DueKeyIndex",

@@ -309,7 +309,7 @@ enum Focus {
   MOVING_KEY_COUNTS(
       new Script(seed ->
           ContendedRuns.ofRedis(ContendedRuns.movesOfLocks(seed))
-              .with(Scenario.Feature.KEY_COUNTS))),
+              .with(Scenario.Feature.REDIS_KEY_COUNTS))),
 
   /** Quotas meet all faults of a cluster whose slots move. */
   QUOTAS(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.QUOTAS))),

@@ -165,8 +165,8 @@ final class IntentMutants {
                 "a decision commits a header that a late step created")
             .edit(
                 "IntentResolution",
-                "listed.getNumber() == header.lockNumber()",
-                "listed.getNumber() != 0"),
+                "decidedLock.getNumber() == header.lockNumber()",
+                "decidedLock.getNumber() != 0"),
         late("large-page-id-reused", "a late Stage takes over the pages of a live collection")
             .edit(
                 "IntentSteps",
@@ -215,14 +215,14 @@ final class IntentMutants {
         of("large-headers-lost-in-move", Focus.MOVING_LARGE, "a slot's new owner lacks its headers")
             .edit(
                 "MoveExecutor",
-                "state.acquire(",
+                "state.acquireSlots(",
                 """
                 for (byte[] key : List.copyOf(store.locks().locks().keySet())) {
                   if (incoming.slots().get(KeyCodec.slotOf(key)) && key[2] == 0x32) {
                     replace(key, state.get(key), null);
                   }
                 }
-                state.acquire(
+                state.acquireSlots(
                 """),
         of("large-restore-drops-intents", Focus.CUT_LARGE, "a restore drops committed intents")
             .edit("KvRestore", "held, commits);", "held, false);"),

@@ -24,7 +24,7 @@ final class MoveMutants {
   private static List<Mutant> ofGroups() {
     return List.of(
         of("import-keeps-the-session-filter", "imported sessions are taken for new ones")
-            .edit("KvState", "sessions.reset(slot);", ""),
+            .edit("KvState", "sessionFilter.reset(slot);", ""),
         of("import-keeps-the-cached-revision", "a slot that comes back has its old revision")
             .edit("KvState", "slotRevisions[slot] = NOT_LOADED;", ""),
         of("freeze-leaves-sessions-open", "sessions are written after the trim of the same batch")
@@ -32,7 +32,7 @@ final class MoveMutants {
         of("sweep-ignores-moves", "the expiry sweep changes frozen and imported records")
             .edit(
                 "KvStateMachine",
-                "if (state().transfers().isMoving(KeyCodec.slotOf(due.recordKey()))) {",
+                "if (state().slotMigrations().isMoving(KeyCodec.slotOf(due.recordKey()))) {",
                 "if (due.atMillis() < 0) {"),
         of("seal-ignores-the-time", "a target whose time is behind the source's takes the slots")
             .edit(
@@ -43,18 +43,18 @@ final class MoveMutants {
             .in(Focus.LATE_STEPS)
             .edit(
                 "KvState",
-                "return slotTable.owns(slot) && !transfers().isInHandover(slot);",
-                "return slotTable.owns(slot) && (!transfers().isInHandover(slot) || clockMillis() > changedAtMillis + 300);")
+                "return slotTable.owns(slot) && !slotMigrations().isInHandover(slot);",
+                "return slotTable.owns(slot) && (!slotMigrations().isInHandover(slot) || clockMillis() > changedAtMillis + 300);")
             .edit(
                 "MovableState",
-                "public final void setTransfers(Transfers changed) {",
-                "protected long changedAtMillis; public final void setTransfers(Transfers changed) { changedAtMillis = clockMillis();"),
+                "public final void setSlotMigrations(MoveStates changed) {",
+                "protected long changedAtMillis; public final void setSlotMigrations(MoveStates changed) { changedAtMillis = clockMillis();"),
         of("activate-at-seal", "a target serves the slots as soon as its copy is sealed")
             .in(Focus.LATE_STEPS)
             .edit(
                 "KvState",
-                "return slotTable.owns(slot) && !transfers().isInHandover(slot);",
-                "return slotTable.owns(slot) ? !transfers().isInHandover(slot) : transfers().isInHandover(slot);"),
+                "return slotTable.owns(slot) && !slotMigrations().isInHandover(slot);",
+                "return slotTable.owns(slot) ? !slotMigrations().isInHandover(slot) : slotMigrations().isInHandover(slot);"),
         of("pages-without-sessions", "sessions stay behind, and no digest counts them")
             .edit(
                 "SlotScan",

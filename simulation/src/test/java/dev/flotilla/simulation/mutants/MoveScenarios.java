@@ -74,7 +74,8 @@ final class MoveScenarios {
     ClusterPlan drawn = Scenarios.generate(seed, Scenarios.Profile.ELASTIC).cluster();
     // The new group goes to the empty nodes, so its time does not follow that of the first group.
     TreeMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
-    List.of(1, Topology.META).forEach(group -> groups.put(group, new TreeSet<>(List.of(1, 2, 3))));
+    List.of(1, Topology.METADATA_GROUP)
+        .forEach(group -> groups.put(group, new TreeSet<>(List.of(1, 2, 3))));
     ClusterPlan cluster =
         new ClusterPlan(
             new Topology(5, groups, 2),
@@ -85,6 +86,7 @@ final class MoveScenarios {
             0,
             drawn.maxWakeDelayNanos(),
             drawn.restartMillis());
-    return new Scenario(seed, Scenario.Store.BOTH, cluster, LINKS, workload, faults, CHAOS_MILLIS);
+    return new Scenario(
+        seed, Scenario.Store.KV_AND_MVCC, cluster, LINKS, workload, faults, CHAOS_MILLIS);
   }
 }

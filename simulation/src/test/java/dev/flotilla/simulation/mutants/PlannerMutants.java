@@ -32,12 +32,12 @@ final class PlannerMutants {
                 Focus.MANY_DOWN)
             .edit("SafetyLimits", "3 * suspect > expected.size()", "suspect > expected.size()"),
         of("no-limit-of-moves", "any number of replicas move at once", Focus.GROWTH)
-            .edit("SafetyLimits", "draft.otherMoves >= maxMoves", "draft.otherMoves < 0"),
+            .edit("SafetyLimits", "draft.nonUrgentMoves >= maxMoves", "draft.nonUrgentMoves < 0"),
         of(
                 "slots-move-while-commits-are-slow",
                 "shares change while a node is down",
                 Focus.UNEVEN_BYTES)
-            .edit("ShareBalance", ".or(limits::checkCommitLatency)", "")
+            .edit("DataSizeBalance", ".or(limits::checkCommitLatency)", "")
             // A silent node also counts as one without disk space.
             .edit(
                 "SafetyLimits",

@@ -9,14 +9,14 @@ final class QuotaMutants {
   static List<Mutant> all() {
     return List.of(
         of("quota-forgotten-in-restart", "a replica that starts again counts from nothing")
-            .edit("QuotaLedger", "reassign(_ -> false, group::owns);", ""),
+            .edit("QuotaLedger", "onOwnedSlotsChanged(_ -> false, group::owns);", ""),
         of("quota-kept-through-snapshot", "a replica keeps its counts when it gets a snapshot")
             .edit(
                 "QuotaLedger",
                 "accessTimes.setActive(false);",
                 "if (quotas.length > 0) { return; } accessTimes.setActive(false);"),
         of("quota-ignores-moves", "a count stays with the group that a slot has left")
-            .edit("KvState", "quotas.reassign(slotTable::owns, table::owns);", ""),
+            .edit("KvState", "quotas.onOwnedSlotsChanged(slotTable::owns, table::owns);", ""),
         of("quota-counts-before-the-walk", "a key that is written ahead of the walk counts twice")
             .edit("QuotaLedger", "if (counter.hasScanned(key)) {", "if (key.length > 0) {"),
         of("quota-lost-in-restore", "a restored cluster has no quotas")
@@ -32,7 +32,7 @@ final class QuotaMutants {
             .edit(
                 "QuotaState",
                 "return end == null ?",
-                "return end == null || rule.getEvicts() && !isCounting() ?")
+                "return end == null || rule.getEvicts() && !isInitializingCounters() ?")
             .edit("QuotaSteps", "&& victim.getKey().startsWith(quota.prefix)", ""),
         of(
                 "volatile-policy-evicts-any-key",

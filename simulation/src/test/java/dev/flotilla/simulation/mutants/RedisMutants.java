@@ -64,7 +64,7 @@ final class RedisMutants {
         of("parts-lost-in-move", Focus.MOVING_REDIS, "the new owner of a slot lacks its parts")
             .edit(
                 "MoveExecutor",
-                "state.acquire(",
+                "state.acquireSlots(",
                 """
                 var none = new dev.flotilla.kv.record.DataRecord.PartsId(0, 0);
                 for (int slot : incoming.slots().stream().toArray()) {
@@ -75,7 +75,7 @@ final class RedisMutants {
                       (key, value) -> parts.add(key));
                   parts.forEach(key -> replace(key, state.get(key), null));
                 }
-                state.acquire(
+                state.acquireSlots(
                 """),
         of("parts-lost-in-restore", Focus.CUT_REDIS, "a restore leaves out the parts")
             .edit(

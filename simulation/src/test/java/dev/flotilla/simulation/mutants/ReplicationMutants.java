@@ -84,8 +84,8 @@ final class ReplicationMutants {
             .in(Focus.SNAPSHOTS)
             .edit(
                 "ReplicationPlan",
-                "replica.log.chainAt(index),",
-                "replica.log.chainAt(replica.log.lastIndex()),"),
+                "replica.log.checksumAt(index),",
+                "replica.log.checksumAt(replica.log.lastIndex()),"),
         Mutant.of("lost-append-not-noticed", "H43", "an append that got lost is not sent again")
             .in(Focus.TAILS)
             .edit(
@@ -110,7 +110,7 @@ final class ReplicationMutants {
             .in(Focus.TAILS)
             .edit(
                 "RaftCore",
-                "if (rounds.quorumLost()) {",
-                "if (rounds.quorumLost() && replica.term() < 0) {"));
+                "if (heartbeats.quorumLost()) {",
+                "if (heartbeats.quorumLost() && replica.term() < 0) {"));
   }
 }

@@ -86,6 +86,6 @@ final class SiteMutants {
                 "waits-ignore-distance",
                 "no wait of a move grows with the round trip",
                 Focus.ONLY_DISTANCE)
-            .edit("RouterGroupCalls", "return router.distanceNanos();", "return 0;"));
+            .edit("RouterGroupCalls", "return router.wanRttNanos();", "return 0;"));
   }
 }

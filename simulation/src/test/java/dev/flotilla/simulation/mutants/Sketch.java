@@ -159,8 +159,8 @@ final class Sketch {
             keys,
             thinkMillis,
             readPercent,
-            plan.comparePercent() / 2,
-            plan.ownIdentityPercent(),
+            plan.conditionalWritePercent() / 2,
+            plan.ownSequenceNumbersPercent(),
             leasePercent,
             0,
             plan.sessionWindow());
@@ -176,9 +176,9 @@ final class Sketch {
             plan.keys(),
             plan.thinkMillis(),
             plan.readPercent(),
-            plan.comparePercent(),
-            plan.ownIdentityPercent(),
-            plan.leasePercent(),
+            plan.conditionalWritePercent(),
+            plan.ownSequenceNumbersPercent(),
+            plan.leaseReadPercent(),
             percent,
             plan.sessionWindow());
     return this;

@@ -99,7 +99,7 @@ final class TxnMutants {
                 "if (committedLocks.isEmpty()) {",
                 """
                 if (!committedLocks.isEmpty()) {
-                  coordinator.decisions.add(id);
+                  coordinator.obsoleteDecisions.add(id);
                 } else {
                 """),
         Mutant.of("resolver-forgets-early", "forget_after_all_resolves", "so does the resolver")
@@ -129,7 +129,10 @@ final class TxnMutants {
                   return end(new KvAnswer.OpFailed(0, 0, failure.getFailedOp(), cause));
                 """),
         moves("anchor-by-layout", "anchor_ignores_layout", "the lowest group has the anchor")
-            .edit("TxnPlan", "private final Keep keep;", "private final Keep keep; int anchor;")
+            .edit(
+                "TxnPlan",
+                "private final Keep resultRetention;",
+                "private final Keep resultRetention; int anchor;")
             .edit("TxnPlan", "return slots[0];", "return anchor;")
             .edit(
                 "TxnPlan",
@@ -183,7 +186,7 @@ final class TxnMutants {
             .edit(
                 "KeyValues", "return state.serves(slot);", "return state.slotTable().owns(slot);"),
         moves("refusal-confirms-resolve", "refused_resolve_is_repeated", "a refusal counts as done")
-            .edit("RoutedLockSteps", "confirmed && confirmed.isOk()", "confirmed"),
+            .edit("LockCleanup", "confirmed && confirmed.isOk()", "confirmed"),
         lostInMove("locks", "locks_move", "store.locks().locks().keySet()"),
         lostInMove("decisions", "decisions_move", "store.locks().decisions().keySet()"),
         lostInMove(
@@ -197,14 +200,14 @@ final class TxnMutants {
     return moves(records + "-lost-in-move", rule, "the new owner of a slot lacks its " + records)
         .edit(
             "MoveExecutor",
-            "state.acquire(",
+            "state.acquireSlots(",
             """
             for (byte[] key : List.copyOf(%s)) {
               if (incoming.slots().get(KeyCodec.slotOf(key)) && state.get(key) != null) {
                 replace(key, state.get(key), null);
               }
             }
-            state.acquire(
+            state.acquireSlots(
             """
                 .formatted(keys));
   }

@@ -125,7 +125,7 @@ abstract class ExchangeRefusals {
         List.of(
             query(meta, range),
             query(meta, events),
-            query(meta, HistoryReader.STATE.toBuilder()),
+            query(meta, HistoryReader.REVISION_RANGE_QUERY.toBuilder()),
             query(SHARD, range),
             query(SHARD, events),
             query(KEYSPACE, Query.newBuilder().setLeases(ListLeases.getDefaultInstance())),
@@ -164,7 +164,7 @@ abstract class ExchangeRefusals {
             command(KEYSPACE, put(TxnRequest.newBuilder().addCompare(secret))))) {
       assertThat(refusal("ann", call)).as(call.toString()).isEqualTo("FORBIDDEN");
     }
-    Answer state = send("ann", query(KEYSPACE, HistoryReader.STATE.toBuilder()));
+    Answer state = send("ann", query(KEYSPACE, HistoryReader.REVISION_RANGE_QUERY.toBuilder()));
     assertThat(state.getRead().getRevision()).isPositive();
     assertThat(state.getRead().hasState()).isFalse();
   }

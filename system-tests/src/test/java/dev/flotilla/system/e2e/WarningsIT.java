@@ -130,8 +130,8 @@ final class WarningsIT {
         GrpcClusterSource source =
             new GrpcClusterSource(
                 cluster.config().clusterId(), cluster.config().grpcAddresses().values(), network);
-        WriterLease lease = source.acquire("/mnt/gone", "a service", TIMEOUT)) {
-      long label = source.cut().getLabelMillis() - 600_000;
+        WriterLease lease = source.acquireWriterLease("/mnt/gone", "a service", TIMEOUT)) {
+      long label = source.takeCut().getLabelMillis() - 600_000;
       lease.report(
           ArchiveProgress.newBuilder().setContinuous(true).setRestorableMillis(label).build());
       assertThat(command(directory, "backup", "retire", "/mnt/gone"))

@@ -6,7 +6,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.format.ObjectStore;
 import dev.flotilla.backup.storage.DirectoryTarget;
@@ -82,7 +82,7 @@ final class BackupChainIT {
       }
     }
     check(
-        new Archive(new ObjectStore(new DirectoryTarget(target()), null), ParallelWork.SERIAL),
+        new Archive(new ObjectStore(new DirectoryTarget(target()), null), OrderedExecutor.SERIAL),
         figures);
   }
 
@@ -100,7 +100,7 @@ final class BackupChainIT {
 
   private void run(Path storage) throws Exception {
     cluster.nodes().forEach(ServerProcess::start);
-    await("a first cut", () -> source.cut().getGroupsCount() == 5);
+    await("a first cut", () -> source.takeCut().getGroupsCount() == 5);
     agent = cluster.agent;
     agent.start();
     try (FlotillaClient connected =
@@ -134,7 +134,7 @@ final class BackupChainIT {
   }
 
   private ArchiveProgress progress() throws IOException {
-    return source.record().getRecord().getTargetsMap().values().stream()
+    return source.readBackupRecord().getRecord().getTargetsMap().values().stream()
         .map(TargetRecord::getProgress)
         .findAny()
         .orElse(ArchiveProgress.getDefaultInstance());

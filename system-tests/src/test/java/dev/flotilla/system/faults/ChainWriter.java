@@ -74,7 +74,7 @@ final class ChainWriter implements AutoCloseable {
   private void sample(ClusterSource source) {
     int before = acknowledged.get();
     try {
-      long metaMillis = source.record().getMetaMillis();
+      long metaMillis = source.readBackupRecord().getMetaMillis();
       samples.add(new Sample(before, metaMillis, sent()));
     } catch (SourceException _) {
       // The bounds are wider while meta has no leader.

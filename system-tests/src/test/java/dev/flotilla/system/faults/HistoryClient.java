@@ -228,13 +228,13 @@ final class HistoryClient {
         key,
         list.revision() == 0 ? Condition.ABSENT : new Condition.RevisionIs(list.revision()),
         String.join(",", longer),
-        answer -> answer.status() == 200 || answer.status() == 201 ? new Answer.Done() : null);
+        answer -> answer.status() == 200 || answer.status() == 201 ? new Answer.Appended() : null);
   }
 
   private record ListSeen(List<String> elements, long revision) {}
 
   private @Nullable ListSeen readList(String key) {
-    Recorder.Pending pending = worker.begin(key, new Action.Elements());
+    Recorder.Pending pending = worker.begin(key, new Action.ReadList());
     PlainHttp.Answer answer = query(key);
     if (answer == null || (answer.status() != 200 && answer.status() != 404)) {
       pending.indeterminate();

@@ -55,9 +55,12 @@ public record LiveScrape(List<Target> targets) {
     try (Network network = new Network(1);
         GrpcClusterSource source =
             new GrpcClusterSource(config.clusterId(), config.grpcAddresses().values(), network);
-        WriterLease lease = source.acquire("/backups", "a test", Duration.ofMinutes(1))) {
+        WriterLease lease =
+            source.acquireWriterLease("/backups", "a test", Duration.ofMinutes(1))) {
       lease.report(
-          ArchiveProgress.newBuilder().setBackupMillis(source.record().getMetaMillis()).build());
+          ArchiveProgress.newBuilder()
+              .setBackupMillis(source.readBackupRecord().getMetaMillis())
+              .build());
     }
   }
 

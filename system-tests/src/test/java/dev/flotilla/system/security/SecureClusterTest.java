@@ -233,9 +233,9 @@ class SecureClusterTest {
         ClusterSource source =
             new GrpcClusterSource(
                 config.clusterId(), config.grpcAddresses().values(), network.with(agent));
-        WriterLease lease = source.acquire("/backups", "test", Duration.ofMinutes(1));
+        WriterLease lease = source.acquireWriterLease("/backups", "test", Duration.ofMinutes(1));
         SourceCheckpoint checkpoint = source.checkpoint(config.meta().id(), 1)) {
-      long label = source.cut().getLabelMillis();
+      long label = source.takeCut().getLabelMillis();
       lease.report(ArchiveProgress.newBuilder().setRestorableMillis(label).build());
       String address = config.node(checkpoint.description().getNode()).grpcAddress();
       StatusRequest events = StatusRequest.newBuilder().setEventsAfter(0).build();

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.archive.Archive;
 import dev.flotilla.backup.archive.Generation;
-import dev.flotilla.backup.archive.ParallelWork;
+import dev.flotilla.backup.archive.OrderedExecutor;
 import dev.flotilla.backup.archive.RestoreGoal;
 import dev.flotilla.backup.archive.RestorePoint;
 import dev.flotilla.backup.format.ObjectStore;
@@ -80,7 +80,7 @@ final class TransactionRestoreIT {
   void everyCutRestoresToTheTotal(TestReporter figures) throws Exception {
     Path target = temp.resolve("backups");
     Archive archive =
-        new Archive(new ObjectStore(new DirectoryTarget(target), null), ParallelWork.SERIAL);
+        new Archive(new ObjectStore(new DirectoryTarget(target), null), OrderedExecutor.SERIAL);
     archiveTransfers(target);
     keys = Stream.concat(transfers.accounts().stream(), transfers.counters().stream()).toList();
 
@@ -151,7 +151,7 @@ final class TransactionRestoreIT {
         .pollInterval(Duration.ofMillis(100))
         .ignoreExceptionsInstanceOf(IOException.class)
         .until(() -> {
-          source.record().getRecord().getTargetsMap().values().stream()
+          source.readBackupRecord().getRecord().getTargetsMap().values().stream()
               .map(target -> target.getProgress().getRestorableMillis())
               .filter(millis -> millis > since)
               .forEach(restorable::add);

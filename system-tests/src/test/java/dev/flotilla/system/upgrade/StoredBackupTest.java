@@ -66,7 +66,7 @@ final class StoredBackupTest {
       try (ReplayedGroups groups =
           ReplayedGroups.of(open.archive(), point, work.workspace(), ProgressMeter.silent())) {
         for (Replay group : groups.all()) {
-          group.audit();
+          group.auditRecords();
           if (group.isKv()) {
             keys(group, point.cut().getMillis())
                 .forEach(key ->

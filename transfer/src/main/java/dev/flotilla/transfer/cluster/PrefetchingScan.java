@@ -41,23 +41,25 @@ final class PrefetchingScan {
   private final StoreConnection cluster;
   private final KeyInterval range;
   private final Queue<ScanEntry> ready = new ArrayDeque<>();
-  private final @Nullable SlotPages unordered;
+  private final @Nullable SlotPages unorderedPages;
   private @Nullable CompletableFuture<KvAnswer> nextPage;
 
   PrefetchingScan(StoreConnection cluster, KeyInterval range, boolean needsOrder) {
     this.cluster = cluster;
     this.range = range;
     SlotPages bySlot = needsOrder ? null : new SlotPages(cluster, range);
-    this.unordered = bySlot != null && bySlot.isSupported() ? bySlot : null;
+    this.unorderedPages = bySlot != null && bySlot.isSupported() ? bySlot : null;
     this.nextPage =
-        unordered != null ? null : cluster.send(new KvRequest.Scan(range, PAGE_KEYS, true));
+        unorderedPages != null ? null : cluster.send(new KvRequest.Scan(range, PAGE_KEYS, true));
   }
 
   /** Returns the next key, or null at the end of the range. */
   @Nullable ScanEntry next() {
     while (ready.isEmpty()) {
       KvAnswer page =
-          unordered != null ? unordered.next() : nextPage == null ? null : nextPage.join();
+          unorderedPages != null
+              ? unorderedPages.next()
+              : nextPage == null ? null : nextPage.join();
       if (page == null) {
         return null;
       }
@@ -83,7 +85,7 @@ final class PrefetchingScan {
             names.stream()
                 .gather(Gatherers.windowFixed(ROOTS_PER_READ))
                 .forEach(batch -> readRoots(batch, roots)));
-    ByteString start = unordered == null ? page.next() : null;
+    ByteString start = unorderedPages == null ? page.next() : null;
     nextPage =
         start == null
             ? null

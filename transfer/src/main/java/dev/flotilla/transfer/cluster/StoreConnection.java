@@ -25,7 +25,7 @@ public interface StoreConnection {
   }
 
   /** Returns whether {@link #sendAll} puts several writes into one log entry. */
-  default boolean combinesWrites() {
+  default boolean batchesWrites() {
     return true;
   }
 
@@ -52,7 +52,7 @@ public interface StoreConnection {
       }
 
       @Override
-      public boolean combinesWrites() {
+      public boolean batchesWrites() {
         return raw.combinesWrites();
       }
 

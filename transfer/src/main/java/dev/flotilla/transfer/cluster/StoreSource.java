@@ -160,7 +160,9 @@ public final class StoreSource implements KeySource {
       KvAnswer plain =
           cluster.call(
               KvRequest.Read.ofValue(
-                  name.toByteArray(), KvRequest.INLINE_BYTES, KvRequest.Consistency.LINEARIZABLE));
+                  name.toByteArray(),
+                  KvRequest.SMALL_RESPONSE_BYTES,
+                  KvRequest.Consistency.LINEARIZABLE));
       if (plain instanceof KvAnswer.Absent) {
         return null;
       }

@@ -85,7 +85,7 @@ public final class StoreTarget implements KeyTarget {
       return;
     }
     try (ValueEncoder value = new ValueEncoder(key.type(), random, scratch)) {
-      put.setValue(value.finish(read(key, value))).setType(key.type().stored());
+      put.setValue(value.finish(read(key, value))).setType(key.type().storedType());
       writeCollection(key, put, value);
     } catch (DumpException e) {
       flush();
@@ -126,7 +126,7 @@ public final class StoreTarget implements KeyTarget {
   }
 
   private void writeCollection(SourceKey key, Put.Builder put, ValueEncoder value) {
-    if (value.hasGroups() && featureLevel < Levels.V0_5) {
+    if (value.hasConsumerGroups() && featureLevel < Levels.V0_5) {
       flush();
       onFailure(
           key,
@@ -195,7 +195,7 @@ public final class StoreTarget implements KeyTarget {
       } else if (new StoredLibraries(cluster::call).load(code, keepsExisting)) {
         report.countLibrary();
       } else {
-        report.note("exists already: " + library);
+        report.printNotice("exists already: " + library);
       }
     } catch (DumpException e) {
       report.omit(library, OneLine.printable(String.valueOf(e.getMessage())));

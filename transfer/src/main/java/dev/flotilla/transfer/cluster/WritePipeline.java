@@ -108,7 +108,7 @@ final class WritePipeline {
     if (inFlight.size() == MAX_BATCHES_IN_FLIGHT) {
       await(inFlight.remove());
     }
-    boolean needsTransactions = hasTransactions && !cluster.combinesWrites();
+    boolean needsTransactions = hasTransactions && !cluster.batchesWrites();
     List<Write> single = new ArrayList<>();
     Map<Integer, List<Write>> byGroup = new HashMap<>();
     for (Write write : batch) {

@@ -98,8 +98,8 @@ public final class EtcdCopy {
    * @param prune whether to delete the target's existing keys that the source lacks
    */
   public void begin(long after, boolean prune) throws CopyException, InterruptedException {
-    ResponseHeader from = source.range(probe()).getHeader();
-    ResponseHeader to = target.range(probe()).getHeader();
+    ResponseHeader from = source.range(countOnlyRequest()).getHeader();
+    ResponseHeader to = target.range(countOnlyRequest()).getHeader();
     if (after > from.getRevision()) {
       throw new CopyException(
           "--after %d is beyond the source's revision, %d".formatted(after, from.getRevision()));
@@ -110,7 +110,7 @@ public final class EtcdCopy {
     prunedUpTo = prune ? to.getRevision() : 0;
   }
 
-  private RangeRequest.Builder probe() {
+  private RangeRequest.Builder countOnlyRequest() {
     return RangeRequest.newBuilder().setKey(rangeStart).setCountOnly(true);
   }
 
@@ -135,8 +135,8 @@ public final class EtcdCopy {
    * then keep increasing when a client migrates, and a watch that resumes from a source revision
    * gets a compaction error.
    */
-  public long keepTargetAhead() throws CopyException, InterruptedException {
-    long sourceRevision = source.range(probe()).getHeader().getRevision();
+  public long keepTargetRevisionAhead() throws CopyException, InterruptedException {
+    long sourceRevision = source.range(countOnlyRequest()).getHeader().getRevision();
     if (compacted < sourceRevision + REVISION_HEADROOM / 4) {
       compacted = sourceRevision + REVISION_HEADROOM / 2;
       if (!isCompactedAt(compacted)) {
@@ -149,7 +149,7 @@ public final class EtcdCopy {
 
   private boolean isCompactedAt(long revision) throws CopyException, InterruptedException {
     try {
-      target.range(probe().setRevision(revision));
+      target.range(countOnlyRequest().setRevision(revision));
       return false;
     } catch (CopyException e) {
       if (e.code() != Status.Code.OUT_OF_RANGE) {
@@ -184,7 +184,7 @@ public final class EtcdCopy {
     long copiedUpTo = since;
     for (int i = 0; i < MAX_PASSES; i++) {
       Pass pass = new Pass();
-      pass.revision = keepTargetAhead();
+      pass.revision = keepTargetRevisionAhead();
       pass.copied = total.copied;
       pass.deleted = total.deleted;
       if (merge(pass, copiedUpTo)) {

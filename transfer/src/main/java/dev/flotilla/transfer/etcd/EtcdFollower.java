@@ -69,7 +69,7 @@ public final class EtcdFollower {
 
   /** Copies changes for the given time, or longer while a store is unresponsive. */
   public void follow(Duration time) throws CopyException, InterruptedException {
-    copy.keepTargetAhead(); // also waits for a source that restarts
+    copy.keepTargetRevisionAhead(); // also waits for a source that restarts
     long before = receivedRevision;
     boolean hasGap;
     try {
@@ -184,7 +184,7 @@ public final class EtcdFollower {
    * @param pollTime how long each poll waits for changes
    */
   public EtcdCopy.Pass finish(Duration pollTime) throws CopyException, InterruptedException {
-    long last = copy.keepTargetAhead();
+    long last = copy.keepTargetRevisionAhead();
     for (int idlePolls = 0; copiedRevision < last && idlePolls < MAX_IDLE_POLLS; ) {
       long before = changes;
       follow(pollTime);

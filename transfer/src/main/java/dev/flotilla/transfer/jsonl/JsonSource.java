@@ -205,7 +205,7 @@ public final class JsonSource implements KeySource {
     return new DamagedInputException(
         problem + ".",
         () ->
-            (report.written() + report.kept() == 0
+            (report.written() + report.keptExisting() == 0
                     ? "Nothing was written."
                     : "All whole keys before are written.")
                 + " Fix the input and run the command again.",

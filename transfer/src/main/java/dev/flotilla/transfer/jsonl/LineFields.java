@@ -101,7 +101,7 @@ final class LineFields {
       return OptionalLong.of(nowMillis + Durations.parseTtlMillis(text));
     } catch (InvalidValueException e) {
       throw new IllegalArgumentException(
-          "ttl is not a duration such as 30s, 2h or 7d, " + e.found(), e);
+          "ttl is not a duration such as 30s, 2h or 7d, " + e.inputDescription(), e);
     }
   }
 

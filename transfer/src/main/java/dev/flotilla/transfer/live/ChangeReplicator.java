@@ -29,7 +29,7 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   final ShardCopy copy;
-  final DirtyKeys dirty;
+  final DirtyKeys dirtyKeys;
 
   private final ChangeFeed feed;
   private final TargetChanges targetChanges;
@@ -53,7 +53,7 @@ final class ChangeReplicator implements AutoCloseable {
    * The number of keys that legitimately exist only in the target, once a comparison with no
    * earlier missed changes has counted them.
    */
-  private OptionalLong targetOnlyKeys = OptionalLong.empty();
+  private OptionalLong expectedTargetOnlyCount = OptionalLong.empty();
 
   private boolean hasEverLostChanges;
   private boolean hasSkippedChanges;
@@ -78,7 +78,7 @@ final class ChangeReplicator implements AutoCloseable {
     this.prunes = prunes;
     this.host = host;
     this.omissionListener = omissionListener;
-    this.dirty = new DirtyKeys(copy, host::nanoTime);
+    this.dirtyKeys = new DirtyKeys(copy, host::nanoTime);
     this.targetChanges = new TargetChanges(copy.target, copy.scope);
     this.findings = new Findings(omissionListener);
   }
@@ -91,9 +91,9 @@ final class ChangeReplicator implements AutoCloseable {
   void subscribe(long maxBytes) {
     this.maxBytes = maxBytes;
     feed.subscribe(maxBytes);
-    copy.listHashes.setLimit(maxBytes / 2);
+    copy.listHashCache.setLimit(maxBytes / 2);
     if (!prunes && !feed.equals(ChangeFeed.NONE)) {
-      copy.copiedNames.allocate(maxBytes / 2);
+      copy.copiedKeyNames.allocate(maxBytes / 2);
     }
   }
 
@@ -134,7 +134,7 @@ final class ChangeReplicator implements AutoCloseable {
    */
   private void stopTracking() {
     targetChanges.close();
-    copy.listHashes.clear();
+    copy.listHashCache.clear();
   }
 
   boolean isVerified() {
@@ -155,7 +155,7 @@ final class ChangeReplicator implements AutoCloseable {
    * Collects the changes of the source and of the target. Returns whether a client has written to
    * the source.
    */
-  boolean collect(boolean upToNow) throws InterruptedException {
+  boolean collectChanges(boolean upToNow) throws InterruptedException {
     if (!upToNow) {
       copy.failovers.pollIfDue();
     }
@@ -166,7 +166,7 @@ final class ChangeReplicator implements AutoCloseable {
           }
           return feed.take(upToNow);
         });
-    batch.keys.forEach(dirty::add);
+    batch.keys.forEach(dirtyKeys::add);
     reportTargetWrites(batch);
     changes += batch.keys.size();
     if (batch.lossReason != null) {
@@ -174,7 +174,7 @@ final class ChangeReplicator implements AutoCloseable {
       // A pending key that a restarted source lacks was lost, not deleted, so its copy must be
       // kept.
       if (!copy.hasSameDataset(copy.state())) {
-        dirty.clear();
+        dirtyKeys.clear();
       }
     }
     if (unverifiableReason().isPresent()) {
@@ -211,11 +211,12 @@ final class ChangeReplicator implements AutoCloseable {
     if (hasSeenAllChanges()) {
       return false;
     }
-    return last.extras.stream()
-            .anyMatch(key -> copy.copiedNames.contains(key.database(), key.name()))
+    return last.targetOnlyKeys.stream()
+            .anyMatch(key -> copy.copiedKeyNames.contains(key.database(), key.name()))
         || (hasEverLostChanges
-            && last.extraKeys()
-                > targetOnlyKeys.orElse(copy.copiedNames.isComplete() ? Long.MAX_VALUE : 0));
+            && last.targetOnlyCount()
+                > expectedTargetOnlyCount.orElse(
+                    copy.copiedKeyNames.isComplete() ? Long.MAX_VALUE : 0));
   }
 
   boolean hasSeenAllChanges() {
@@ -242,13 +243,13 @@ final class ChangeReplicator implements AutoCloseable {
   /**
    * Copies the dirty keys again.
    *
-   * @param includesDeferred whether to include large keys whose next copy is not due yet
+   * @param ignoresBackoff whether to include large keys whose next copy is not due yet
    */
-  void repair(boolean includesDeferred) throws InterruptedException {
-    dirty.repair(
+  void repairDirtyKeys(boolean ignoresBackoff) throws InterruptedException {
+    dirtyKeys.repair(
         findings,
         unverifiableReason().isEmpty() && (state == State.VERIFYING || state == State.VERIFIED),
-        includesDeferred);
+        ignoresBackoff);
   }
 
   /** Compares all keys while the application writes. Missed changes abort the verification. */
@@ -259,7 +260,7 @@ final class ChangeReplicator implements AutoCloseable {
           copy.target.name()
               + " refuses CLIENT TRACKING, which would show other programs' writes to it");
     }
-    copy.listHashes.clear();
+    copy.listHashCache.clear();
     deletedEarlier += findings.deleted;
     findings = new Findings(omissionListener);
     state = State.VERIFYING;
@@ -277,7 +278,7 @@ final class ChangeReplicator implements AutoCloseable {
       state = State.VERIFIED;
       failedVerifications = 0;
       if (!hasEverLostChanges) {
-        targetOnlyKeys = OptionalLong.of(findings.extraKeys());
+        expectedTargetOnlyCount = OptionalLong.of(findings.targetOnlyCount());
       }
       return;
     }
@@ -309,19 +310,19 @@ final class ChangeReplicator implements AutoCloseable {
    * Marks the streams with consumer groups as dirty, because groups can change without a
    * notification.
    */
-  void markStreamsWithGroups() {
-    streamsWithGroups.forEach(key -> dirty.add(key, true));
+  void markConsumerGroupStreamsDirty() {
+    streamsWithGroups.forEach(key -> dirtyKeys.add(key, true));
   }
 
-  boolean hasUnreportedConsumers() {
+  boolean mayMissConsumerGroupChanges() {
     return !feed.reportsConsumerGroups() && !streamsWithGroups.isEmpty();
   }
 
   /** Rechecks the differences that were found while the application was writing. */
   void recheckFindings() throws InterruptedException {
-    findings.omissions.keySet().forEach(key -> dirty.add(key, false));
-    Map<Integer, List<ByteString>> extras = DatabaseKey.byDatabase(findings.extras);
-    findings.extras.clear();
+    findings.omissions.keySet().forEach(key -> dirtyKeys.add(key, false));
+    Map<Integer, List<ByteString>> extras = DatabaseKey.byDatabase(findings.targetOnlyKeys);
+    findings.targetOnlyKeys.clear();
     for (Map.Entry<Integer, List<ByteString>> database : extras.entrySet()) {
       recheck(database.getKey(), database.getValue());
     }
@@ -343,7 +344,7 @@ final class ChangeReplicator implements AutoCloseable {
    */
   private void recheck(int database, List<ByteString> names) throws InterruptedException {
     KeyspacePass pass = new KeyspacePass(copy, findings, prunes);
-    names.forEach(name -> copy.listHashes.remove(new DatabaseKey(database, name)));
+    names.forEach(name -> copy.listHashCache.remove(new DatabaseKey(database, name)));
     boolean sourceHasDatabase = sourceDatabases.contains(database);
     copy.inBatches(
         names,
@@ -357,10 +358,10 @@ final class ChangeReplicator implements AutoCloseable {
           for (ByteString name : differing) {
             DatabaseKey key = new DatabaseKey(database, name);
             if (!extras.contains(name)) {
-              if (!dirty.contains(key)) {
+              if (!dirtyKeys.contains(key)) {
                 suspectedTargetWrites.add(key);
               }
-              dirty.add(key, false);
+              dirtyKeys.add(key, false);
             }
           }
           return true;
@@ -384,8 +385,8 @@ final class ChangeReplicator implements AutoCloseable {
 
     @Override
     public boolean onBatch(int sourceKeys, int targetKeys) throws InterruptedException {
-      if (dirty.size() > Findings.MAX_TRACKED_KEYS) {
-        repair(false);
+      if (dirtyKeys.size() > Findings.MAX_TRACKED_KEYS) {
+        repairDirtyKeys(false);
       }
       return observer.onBatch(sourceKeys, targetKeys)
           && (state == State.VERIFYING || unverifiableReason().isPresent());
@@ -393,13 +394,13 @@ final class ChangeReplicator implements AutoCloseable {
 
     @Override
     public boolean deferRepair(int database, List<ByteString> differing) {
-      differing.forEach(name -> dirty.add(new DatabaseKey(database, name), false));
+      differing.forEach(name -> dirtyKeys.add(new DatabaseKey(database, name), false));
       return true;
     }
 
     @Override
     public long changes() throws InterruptedException {
-      collect(true);
+      collectChanges(true);
       return changes - changesBefore;
     }
   }

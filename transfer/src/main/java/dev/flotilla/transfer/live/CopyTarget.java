@@ -14,7 +14,7 @@ public record CopyTarget(
     RedisEndpoint server, int maxValueBytes, int databases, boolean isFlotilla) {
   public CopyTarget withNewConnection() {
     RedisEndpoint endpoint = server.withHost(server.address().host(), server.address().port());
-    endpoint.raiseStringLimit(maxValueBytes);
+    endpoint.raiseMaxBulkStringBytes(maxValueBytes);
     return new CopyTarget(endpoint, maxValueBytes, databases, isFlotilla);
   }
 

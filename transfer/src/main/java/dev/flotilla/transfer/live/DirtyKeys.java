@@ -112,12 +112,12 @@ final class DirtyKeys {
    *
    * @param verifies whether to read the copies back, which is unnecessary if a full comparison
    *     follows
-   * @param includesDeferred whether to include the large keys whose backoff has not elapsed
+   * @param ignoresBackoff whether to include the large keys whose backoff has not elapsed
    */
-  void repair(Findings findings, boolean verifies, boolean includesDeferred)
+  void repair(Findings findings, boolean verifies, boolean ignoresBackoff)
       throws InterruptedException {
     long now = nanoTime.getAsLong();
-    backoffs.values().removeIf(backoff -> includesDeferred || backoff.untilNanos() - now <= 0);
+    backoffs.values().removeIf(backoff -> ignoresBackoff || backoff.untilNanos() - now <= 0);
     List<DatabaseKey> due =
         keys.keySet().stream().filter(key -> !backoffs.containsKey(key)).toList();
     if (due.isEmpty()) {
@@ -163,21 +163,21 @@ final class DirtyKeys {
       }
     }
     if (verifies) {
-      copy.expiringFields(database, names, state).forEach(problems::putIfAbsent);
+      copy.hashesLosingFieldExpiry(database, names, state).forEach(problems::putIfAbsent);
     }
     for (ByteString name : names) {
       DatabaseKey key = new DatabaseKey(database, name);
       int attempts = Objects.requireNonNull(keys.remove(key)).attempts() + 1;
       findings.omissions.remove(key);
-      findings.extras.remove(key);
+      findings.targetOnlyKeys.remove(key);
       String problem = problems.get(name);
       if (problem != null) {
-        findings.omit(key, problem);
+        findings.recordUncopied(key, problem);
       } else if (verifies && differing.contains(name)) {
         if (attempts < MAX_ATTEMPTS) {
           keys.put(key, new RepairState(true, attempts));
         } else {
-          findings.omit(key, Findings.KEEPS_DIFFERING);
+          findings.recordUncopied(key, Findings.KEEPS_DIFFERING);
         }
       }
     }

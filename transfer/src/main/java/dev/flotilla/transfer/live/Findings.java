@@ -34,22 +34,22 @@ final class Findings {
   /** The keys that could not be copied exactly, each with the reason. */
   final Map<DatabaseKey, String> omissions = new LinkedHashMap<>();
 
-  final Set<DatabaseKey> extras = new LinkedHashSet<>();
+  final Set<DatabaseKey> targetOnlyKeys = new LinkedHashSet<>();
 
   private final BiConsumer<DatabaseKey, String> omissionListener;
-  private long overflowOmissions;
-  private long overflowExtras;
+  private long untrackedOmissions;
+  private long untrackedTargetOnlyKeys;
 
   Findings(BiConsumer<DatabaseKey, String> omissionListener) {
     this.omissionListener = omissionListener;
   }
 
-  void omit(DatabaseKey key, String reason) {
+  void recordUncopied(DatabaseKey key, String reason) {
     omissionListener.accept(key, reason);
     if (omissions.size() < MAX_TRACKED_KEYS) {
       omissions.put(key, reason);
     } else {
-      overflowOmissions++;
+      untrackedOmissions++;
     }
   }
 
@@ -57,31 +57,31 @@ final class Findings {
    * Records a key that only the target has. Keys that were copied earlier have a higher limit,
    * because they indicate missed deletions and must not be displaced by unrelated keys.
    */
-  void addExtra(DatabaseKey key, boolean wasCopied) {
-    if (extras.size() < (wasCopied ? 2 : 1) * MAX_TRACKED_KEYS) {
-      extras.add(key);
+  void addTargetOnlyKey(DatabaseKey key, boolean wasCopied) {
+    if (targetOnlyKeys.size() < (wasCopied ? 2 : 1) * MAX_TRACKED_KEYS) {
+      targetOnlyKeys.add(key);
     } else {
-      overflowExtras++;
+      untrackedTargetOnlyKeys++;
     }
   }
 
   long omittedKeys() {
-    return omissions.size() + overflowOmissions;
+    return omissions.size() + untrackedOmissions;
   }
 
-  boolean tracksAllExtras() {
-    return overflowExtras == 0;
+  boolean tracksAllTargetOnlyKeys() {
+    return untrackedTargetOnlyKeys == 0;
   }
 
-  long extraKeys() {
-    return extras.size() + overflowExtras;
+  long targetOnlyCount() {
+    return targetOnlyKeys.size() + untrackedTargetOnlyKeys;
   }
 
   /**
    * Returns whether the target may be missing keys, because copying a key again may have evicted an
    * already compared one.
    */
-  boolean mayLackKeys() {
+  boolean mayHaveEvictedKeys() {
     return mayEvict && (repaired > 0 || omissions.containsValue(KEEPS_DIFFERING));
   }
 }

@@ -41,7 +41,7 @@ public final class FlotillaChanges implements ChangeFeed {
   private final Watches watches;
   private final RedisScope scope;
   private final KeyInterval keys;
-  private final boolean reportsNewExpiry;
+  private final boolean reportsExpiryChanges;
   private @Nullable Subscription subscription;
   private ChangeBatch batch = new ChangeBatch(0);
   private long maxBytes;
@@ -49,11 +49,11 @@ public final class FlotillaChanges implements ChangeFeed {
   /**
    * Creates a feed.
    *
-   * @param reportsNewExpiry whether watches also report a change of only a key's expiry time
+   * @param reportsExpiryChanges whether watches also report a change of only a key's expiry time
    */
   public FlotillaChanges(
-      Positions positions, Watches watches, boolean reportsNewExpiry, RedisScope scope) {
-    this.reportsNewExpiry = reportsNewExpiry;
+      Positions positions, Watches watches, boolean reportsExpiryChanges, RedisScope scope) {
+    this.reportsExpiryChanges = reportsExpiryChanges;
     this.positions = positions;
     this.watches = watches;
     this.scope = scope;
@@ -72,7 +72,7 @@ public final class FlotillaChanges implements ChangeFeed {
 
   @Override
   public Optional<String> unreliableReason() {
-    return reportsNewExpiry
+    return reportsExpiryChanges
         ? Optional.empty()
         : Optional.of("watching expiry times needs balancers of 0.6 and flotilla upgrade finalize");
   }
@@ -142,7 +142,7 @@ public final class FlotillaChanges implements ChangeFeed {
   @Override
   public void close() {
     if (subscription != null) {
-      subscription.ended();
+      subscription.onEnded();
       subscription.cancel.run();
       subscription = null;
     }
@@ -171,7 +171,7 @@ public final class FlotillaChanges implements ChangeFeed {
     }
 
     @Override
-    public void changed(List<Event> changes, WatchPosition next) {
+    public void onChanges(List<Event> changes, WatchPosition next) {
       synchronized (FlotillaChanges.this) {
         if (!hasEnded) {
           changes.forEach(this::recordChange);
@@ -197,22 +197,22 @@ public final class FlotillaChanges implements ChangeFeed {
     }
 
     @Override
-    public void reached(WatchPosition next) {
-      changed(List.of(), next);
+    public void onProgress(WatchPosition next) {
+      onChanges(List.of(), next);
     }
 
     @Override
-    public void lost(String reason) {
-      ended();
+    public void onChangesLost(String reason) {
+      onEnded();
     }
 
     @Override
-    public void missed(WatchPosition next) {
-      ended();
+    public void onResumedAfterLoss(WatchPosition next) {
+      onEnded();
     }
 
     @Override
-    public void ended() {
+    public void onEnded() {
       hasEnded = true;
       caughtUpOrEnded.countDown();
     }

@@ -12,7 +12,7 @@ import java.util.Optional;
  * in INFO are ignored, because they include other keys too.
  */
 public final class FlotillaSource extends RedisSource {
-  public static final SourceState STATE = new SourceState(Map.of("run_id", "any"), 0);
+  public static final SourceState PLACEHOLDER_INFO = new SourceState(Map.of("run_id", "any"), 0);
 
   public FlotillaSource(RedisEndpoint server, RedisScope scope) {
     super(server, scope);
@@ -20,7 +20,7 @@ public final class FlotillaSource extends RedisSource {
 
   @Override
   SourceState state() {
-    return STATE;
+    return PLACEHOLDER_INFO;
   }
 
   @Override
@@ -45,6 +45,6 @@ public final class FlotillaSource extends RedisSource {
    */
   @Override
   void awaitAcknowledgedWrites() {
-    databases(STATE).forEach(this::size);
+    databases(PLACEHOLDER_INFO).forEach(this::size);
   }
 }

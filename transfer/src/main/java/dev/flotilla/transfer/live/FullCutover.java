@@ -14,22 +14,22 @@ final class FullCutover {
   private static final int MAX_COMPARISONS = 3;
 
   private final List<ChangeReplicator> shards;
-  private final boolean prunes;
+  private final boolean deletesTargetOnlyKeys;
   private final MigrationHost host;
-  private final BiConsumer<DatabaseKey, String> omissionListener;
+  private final BiConsumer<DatabaseKey, String> uncopiedKeyListener;
   private final List<Findings> findings = new ArrayList<>();
   private final List<SourceState> before = new ArrayList<>();
   private final List<SourceState> after = new ArrayList<>();
 
   FullCutover(
       List<ChangeReplicator> shards,
-      boolean prunes,
+      boolean deletesTargetOnlyKeys,
       MigrationHost host,
-      BiConsumer<DatabaseKey, String> omissionListener) {
+      BiConsumer<DatabaseKey, String> uncopiedKeyListener) {
     this.shards = shards;
-    this.prunes = prunes;
+    this.deletesTargetOnlyKeys = deletesTargetOnlyKeys;
     this.host = host;
-    this.omissionListener = omissionListener;
+    this.uncopiedKeyListener = uncopiedKeyListener;
   }
 
   CutoverOutcome run() throws InterruptedException {
@@ -45,7 +45,7 @@ final class FullCutover {
       compareAll();
       repaired += sum(shard -> shard.repaired);
       deleted += sum(shard -> shard.deleted);
-      boolean mayLackKeys = findings.stream().anyMatch(Findings::mayLackKeys);
+      boolean mayHaveEvictedKeys = findings.stream().anyMatch(Findings::mayHaveEvictedKeys);
       boolean isStillWritten = false;
       boolean isUninterrupted = true;
       boolean wasIdle = true;
@@ -56,15 +56,16 @@ final class FullCutover {
         isUninterrupted &=
             after.get(i).isSameInstanceAs(before.get(i)) && lateChanges.lossReason == null;
         // If eviction explains the repaired keys, they do not indicate an active writer.
-        wasIdle &= wasIdle(i, round, mayLackKeys || sum(each -> each.repaired + each.deleted) == 0);
+        wasIdle &=
+            wasIdle(i, round, mayHaveEvictedKeys || sum(each -> each.repaired + each.deleted) == 0);
       }
       boolean isDecided =
           isStillWritten
               || sum(Findings::omittedKeys) > 0
-              || (isUninterrupted && wasIdle && !mayLackKeys);
+              || (isUninterrupted && wasIdle && !mayHaveEvictedKeys);
       if (!isDecided && round < MAX_COMPARISONS) {
         host.printLine(
-            mayLackKeys
+            mayHaveEvictedKeys
                 ? "Keys may have been evicted. Comparing again."
                 : "The source may have changed meanwhile. Comparing again.");
         continue;
@@ -93,8 +94,8 @@ final class FullCutover {
     List<KeyspacePass> passes = new ArrayList<>();
     for (ChangeReplicator shard : shards) {
       ShardCopy copy = shard.copy;
-      findings.add(new Findings(omissionListener));
-      passes.add(new KeyspacePass(copy, findings.getLast(), prunes));
+      findings.add(new Findings(uncopiedKeyListener));
+      passes.add(new KeyspacePass(copy, findings.getLast(), deletesTargetOnlyKeys));
       copy.withRetries(() -> copy.source.awaitMaster(host))
           .ifPresent(findings.getLast().sourceProblems::add);
       before.add(copy.beginScan());

@@ -42,19 +42,19 @@ final class IncrementalCutover {
    */
   Optional<CutoverOutcome> run() throws InterruptedException {
 
-    long checkedBefore = sum(shard -> shard.dirty.checkedKeys());
+    long checkedBefore = sum(shard -> shard.dirtyKeys.checkedKeys());
     for (ChangeReplicator shard : shards) {
       shard.recheckFindings();
     }
     List<SourceState> states = inspectSources();
     for (int round = 1; !isStillWritten; round++) {
       long startNanos = host.nanoTime();
-      long rewrittenBefore = sum(shard -> shard.dirty.rewrittenKeys());
-      shards.forEach(ChangeReplicator::markStreamsWithGroups);
+      long rewrittenBefore = sum(shard -> shard.dirtyKeys.rewrittenKeys());
+      shards.forEach(ChangeReplicator::markConsumerGroupStreamsDirty);
       if (!repairAll()) {
         return Optional.empty();
       }
-      boolean foundNoDifference = sum(shard -> shard.dirty.rewrittenKeys()) == rewrittenBefore;
+      boolean foundNoDifference = sum(shard -> shard.dirtyKeys.rewrittenKeys()) == rewrittenBefore;
       host.sleep(MIN_OBSERVATION.minusNanos(host.nanoTime() - startNanos));
       collect();
       if (!repairAll()) {
@@ -68,7 +68,7 @@ final class IncrementalCutover {
       isStillWritten |= round == MAX_CONSUMER_GROUP_ROUNDS;
     }
     List<Findings> findings = shards.stream().map(ChangeReplicator::findings).toList();
-    if (findings.stream().anyMatch(Findings::mayLackKeys)) {
+    if (findings.stream().anyMatch(Findings::mayHaveEvictedKeys)) {
       return Optional.empty();
     }
     // No server counts keys by prefix, so with a prefix use the count from the last full
@@ -82,7 +82,7 @@ final class IncrementalCutover {
             findings,
             states,
             counted,
-            sum(shard -> shard.dirty.checkedKeys()) - checkedBefore,
+            sum(shard -> shard.dirtyKeys.checkedKeys()) - checkedBefore,
             sum(shard -> shard.findings().repaired),
             sum(ChangeReplicator::deletedKeys),
             isStillWritten));
@@ -95,9 +95,9 @@ final class IncrementalCutover {
   private boolean repairAll() throws InterruptedException {
     for (int round = 0; round < MAX_REPAIR_ROUNDS && !isStillWritten && isVerified(); round++) {
       for (ChangeReplicator shard : shards) {
-        shard.repair(true);
+        shard.repairDirtyKeys(true);
       }
-      if (shards.stream().allMatch(shard -> shard.dirty.isEmpty())) {
+      if (shards.stream().allMatch(shard -> shard.dirtyKeys.isEmpty())) {
         return isVerified();
       }
       collect();
@@ -111,7 +111,7 @@ final class IncrementalCutover {
 
   private void collect() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
-      isStillWritten |= shard.collect(true);
+      isStillWritten |= shard.collectChanges(true);
     }
   }
 
@@ -137,7 +137,7 @@ final class IncrementalCutover {
               ? !current.wasWrittenSince(before.get(i))
                   || (readingsAgree && !shards.get(i).copy.scope.isUnfiltered())
               : readingsAgree;
-      if (shards.get(i).hasUnreportedConsumers() && !isRuledOut) {
+      if (shards.get(i).mayMissConsumerGroupChanges() && !isRuledOut) {
         return true;
       }
     }

@@ -35,12 +35,12 @@ final class KeyspacePass {
 
   private final ShardCopy copy;
   private final Findings findings;
-  private final boolean prunes;
+  private final boolean deletesTargetOnlyKeys;
 
-  KeyspacePass(ShardCopy copy, Findings findings, boolean prunes) {
+  KeyspacePass(ShardCopy copy, Findings findings, boolean deletesTargetOnlyKeys) {
     this.copy = copy;
     this.findings = findings;
-    this.prunes = prunes;
+    this.deletesTargetOnlyKeys = deletesTargetOnlyKeys;
   }
 
   void copyAll(Observer observer) throws InterruptedException {
@@ -93,7 +93,7 @@ final class KeyspacePass {
               && copy.withRetries(() -> copy.target.mayEvict(database));
     }
     for (int database : copy.scope.databasesBelow(copy.target.databases())) {
-      ShardCopy.BatchVisitor extras =
+      ShardCopy.BatchVisitor targetVisitor =
           keys -> {
             // The source may refuse to select a database that it does not use.
             handleTargetOnlyKeys(
@@ -101,7 +101,7 @@ final class KeyspacePass {
                 sourceDatabases.contains(database) ? absentInSource(database, keys) : keys);
             return observer.onBatch(0, keys.size());
           };
-      if (copy.scan(copy.target.server(), database, extras) < 0) {
+      if (copy.scan(copy.target.server(), database, targetVisitor) < 0) {
         return false;
       }
     }
@@ -121,9 +121,10 @@ final class KeyspacePass {
   private void recordBatch(
       int database, List<ByteString> keys, Map<ByteString, String> problems, SourceState state)
       throws InterruptedException {
-    Map<ByteString, String> all = new LinkedHashMap<>(copy.expiringFields(database, keys, state));
+    Map<ByteString, String> all =
+        new LinkedHashMap<>(copy.hashesLosingFieldExpiry(database, keys, state));
     all.putAll(problems);
-    all.forEach((key, reason) -> findings.omit(new DatabaseKey(database, key), reason));
+    all.forEach((key, reason) -> findings.recordUncopied(new DatabaseKey(database, key), reason));
     findings.keys += keys.size();
   }
 
@@ -147,7 +148,7 @@ final class KeyspacePass {
       String type = RedisReplies.text(types.get(i));
       if (type.equals("none")) {
         absent.add(keys.get(i));
-      } else if (prunes
+      } else if (deletesTargetOnlyKeys
           && types.get(i) instanceof Reply.Failure
           && findings.sourceProblems.isEmpty()) {
         findings.sourceProblems.add(
@@ -168,7 +169,9 @@ final class KeyspacePass {
     }
 
     // After a restart of the source, the target may have the only copy of a key.
-    if (prunes && copy.hasSameDataset(inspectSource()) && findings.sourceProblems.isEmpty()) {
+    if (deletesTargetOnlyKeys
+        && copy.hasSameDataset(inspectSource())
+        && findings.sourceProblems.isEmpty()) {
       // A copy that expires slightly after its original must not count as a deletion, which would
       // suggest an active writer.
       int longLived = copy.longLivedInTarget(database, keys).size();
@@ -184,7 +187,7 @@ final class KeyspacePass {
     }
     copy.longLivedInTarget(database, keys)
         .forEach(key ->
-            findings.addExtra(
-                new DatabaseKey(database, key), copy.copiedNames.contains(database, key)));
+            findings.addTargetOnlyKey(
+                new DatabaseKey(database, key), copy.copiedKeyNames.contains(database, key)));
   }
 }

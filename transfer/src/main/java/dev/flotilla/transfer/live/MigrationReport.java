@@ -21,7 +21,7 @@ public final class MigrationReport {
   private final MigrationHost host;
   private final Set<DatabaseKey> warnedKeys = new HashSet<>();
   private final List<Map<String, Object>> examples = new ArrayList<>();
-  private final Map<String, Object> document = new LinkedHashMap<>();
+  private final Map<String, Object> jsonResult = new LinkedHashMap<>();
   private boolean isEqual;
 
   MigrationReport(MigrationHost host) {
@@ -33,8 +33,8 @@ public final class MigrationReport {
   }
 
   /** Returns the result for {@code -o json}. */
-  public Map<String, Object> document() {
-    return document;
+  public Map<String, Object> jsonResult() {
+    return jsonResult;
   }
 
   /** Warns, before the cutover, that a key cannot be copied. Each key is reported only once. */
@@ -101,7 +101,7 @@ public final class MigrationReport {
       boolean prunes) {
     blockers.forEach(host::printProblem);
     long omitted = outcome.sum(Findings::omittedKeys);
-    long targetOnlyKeys = outcome.sum(Findings::extraKeys);
+    long targetOnlyKeys = outcome.sum(Findings::targetOnlyCount);
     boolean mayEvict = outcome.any(shard -> shard.mayEvict);
     isEqual =
         omitted == 0
@@ -127,15 +127,15 @@ public final class MigrationReport {
       host.printProblem(
           "warning: some keys had changed, and were copied again. If writers still run, stop them and copy again.");
     }
-    document.put("compared", outcome.keys());
-    document.put("copiedAgain", outcome.repaired());
-    document.put("deleted", outcome.deleted());
-    document.put(target.isFlotilla() ? "onlyHere" : "onlyThere", targetOnlyKeys);
-    document.put("notCopied", omitted);
-    document.put("examples", examples);
-    document.put("obstacles", blockers);
-    document.put("stillWritten", outcome.isStillWritten());
-    document.put("equal", isEqual);
-    document.put("comparedAfterStop", outcome.keysAfterStop());
+    jsonResult.put("compared", outcome.keys());
+    jsonResult.put("copiedAgain", outcome.repaired());
+    jsonResult.put("deleted", outcome.deleted());
+    jsonResult.put(target.isFlotilla() ? "onlyHere" : "onlyThere", targetOnlyKeys);
+    jsonResult.put("notCopied", omitted);
+    jsonResult.put("examples", examples);
+    jsonResult.put("obstacles", blockers);
+    jsonResult.put("stillWritten", outcome.isStillWritten());
+    jsonResult.put("equal", isEqual);
+    jsonResult.put("comparedAfterStop", outcome.keysAfterStop());
   }
 }

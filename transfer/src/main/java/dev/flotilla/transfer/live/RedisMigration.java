@@ -79,19 +79,19 @@ public final class RedisMigration implements AutoCloseable {
       missingFeatures(firstShard().scope.isUnfiltered())
           .forEach(missing -> host.printProblem("warning: cannot copy " + missing));
     }
-    report.document().put("copied", copyAll());
+    report.jsonResult().put("copied", copyAll());
     if (!settings.once()) {
       loop.follow(
           host.installStopHandler(),
           this::announceFullComparison,
           () ->
               report.warnOfTargetOnlyKeys(
-                  shards.stream().mapToLong(shard -> shard.findings().extraKeys()).sum(),
+                  shards.stream().mapToLong(shard -> shard.findings().targetOnlyCount()).sum(),
                   firstShard().target,
                   settings.prunes()));
     }
     CutoverOutcome outcome = cutOverAtCurrentMasters(hadKeys);
-    report.document().put("changes", shards.stream().mapToLong(ChangeReplicator::changes).sum());
+    report.jsonResult().put("changes", shards.stream().mapToLong(ChangeReplicator::changes).sum());
     Map<Integer, Long> leftOut = databasesLeftOut();
     report.conclude(
         outcome,
@@ -100,7 +100,7 @@ public final class RedisMigration implements AutoCloseable {
         mayHaveUnrelatedKeys(hadKeys),
         settings.prunes());
     report.warnOfSkippedDatabases(leftOut);
-    report.document().put("databasesLeftOut", leftOut.keySet());
+    report.jsonResult().put("databasesLeftOut", leftOut.keySet());
     return report;
   }
 
@@ -201,12 +201,13 @@ public final class RedisMigration implements AutoCloseable {
   private CutoverOutcome cutOver(boolean hadKeys) throws InterruptedException {
     if (!settings.once()) {
       for (ChangeReplicator shard : shards) {
-        shard.collect(true);
+        shard.collectChanges(true);
       }
       if (shards.stream()
           .allMatch(shard ->
               shard.isVerified()
-                  && (mayHaveUnrelatedKeys(hadKeys) || shard.findings().tracksAllExtras()))) {
+                  && (mayHaveUnrelatedKeys(hadKeys)
+                      || shard.findings().tracksAllTargetOnlyKeys()))) {
         host.printLine("Comparing the latest changes.");
         Optional<CutoverOutcome> outcome = new IncrementalCutover(shards, host).run();
         if (outcome.isPresent()) {
@@ -215,7 +216,7 @@ public final class RedisMigration implements AutoCloseable {
         }
       }
       for (ChangeReplicator shard : shards) {
-        shard.repair(true);
+        shard.repairDirtyKeys(true);
       }
     }
     return compareAll();
@@ -260,13 +261,13 @@ public final class RedisMigration implements AutoCloseable {
                 .flatMap(shard -> shard.sourceProblems.stream())
                 .distinct()
                 .toList());
-    if (outcome.any(Findings::mayLackKeys)) {
+    if (outcome.any(Findings::mayHaveEvictedKeys)) {
       blockers.add(firstShard().target.evictionError());
     }
     if (IntStream.range(0, shards.size())
         .anyMatch(i -> !shards.get(i).copy.hasSameDataset(outcome.states().get(i)))) {
       String restart = "The source may have restarted or failed over during the copy";
-      if (hasLostKeys || outcome.sum(Findings::extraKeys) > 0) {
+      if (hasLostKeys || outcome.sum(Findings::targetOnlyCount) > 0) {
         blockers.add(restart + ", and lost keys. If it has all of them, copy again with --prune.");
       } else {
         host.printProblem("warning: " + restart + ". The copy has the values that it has now.");
@@ -284,7 +285,7 @@ public final class RedisMigration implements AutoCloseable {
         !firstShard().scope.isUnfiltered()
             && (skipsDatabases
                 || !firstShard().target.isFlotilla()
-                || shards.stream().anyMatch(shard -> shard.copy.hasSeenOtherPrefix()));
+                || shards.stream().anyMatch(shard -> shard.copy.hasSeenKeyOutsidePrefix()));
     for (String missing : missingFeatures(!skipsKeys)) {
       if (skipsKeys) {
         host.printProblem("warning: not copied: " + missing);

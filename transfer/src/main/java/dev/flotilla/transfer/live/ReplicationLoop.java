@@ -47,8 +47,8 @@ final class ReplicationLoop {
   private void replicate() throws InterruptedException {
     long start = host.nanoTime();
     for (ChangeReplicator shard : shards) {
-      shard.collect(false);
-      shard.repair(false);
+      shard.collectChanges(false);
+      shard.repairDirtyKeys(false);
     }
     endedAtNanos = host.nanoTime();
     roundNanos = endedAtNanos - start;
@@ -126,12 +126,12 @@ final class ReplicationLoop {
               .formatted(CopyProgress.formatEstimate(Duration.ofNanos(roundNanos))));
     }
     for (ChangeReplicator shard : shards) {
-      Duration cost = shard.dirty.costOfLargeKeys();
+      Duration cost = shard.dirtyKeys.costOfLargeKeys();
       if (cost.compareTo(CAUGHT_UP_THRESHOLD) >= 0) {
         host.printProblem(
             "warning: large keys keep changing, such as %s. They take about %s after the stop."
                 .formatted(
-                    MigrationReport.describe(shard.dirty.slowestKey().orElseThrow()),
+                    MigrationReport.describe(shard.dirtyKeys.slowestKey().orElseThrow()),
                     CopyProgress.formatEstimate(cost)));
       }
     }

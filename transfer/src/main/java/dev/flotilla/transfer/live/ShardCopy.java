@@ -64,8 +64,8 @@ public final class ShardCopy implements AutoCloseable {
   final SourceState initialState;
 
   final FailoverMonitor failovers;
-  final CopiedNames copiedNames;
-  final ListHashCache listHashes = new ListHashCache();
+  final CopiedNames copiedKeyNames;
+  final ListHashCache listHashCache = new ListHashCache();
   private final MigrationHost host;
   private BiConsumer<Integer, RespKey> readListener = (_, _) -> {};
   private int batchKeys = FIRST_BATCH_KEYS;
@@ -80,7 +80,7 @@ public final class ShardCopy implements AutoCloseable {
 
   private @Nullable String fieldExpiryLossReason;
   private long outages;
-  private boolean hasSeenOtherPrefix;
+  private boolean hasSeenKeyOutsidePrefix;
 
   /**
    * The state of the source that reported the keys being processed, through a scan or
@@ -104,7 +104,7 @@ public final class ShardCopy implements AutoCloseable {
     this.initialState = initialState;
     this.atScanStart = initialState;
     this.trustedState = initialState;
-    this.copiedNames = new CopiedNames();
+    this.copiedKeyNames = new CopiedNames();
     this.host = host;
     this.failovers =
         new FailoverMonitor(target.isFlotilla() ? source.server : target.server(), host);
@@ -191,8 +191,8 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   /** Returns whether a scan of an import's source has returned a key outside the scope's prefix. */
-  boolean hasSeenOtherPrefix() {
-    return hasSeenOtherPrefix;
+  boolean hasSeenKeyOutsidePrefix() {
+    return hasSeenKeyOutsidePrefix;
   }
 
   boolean isSourceReplaced() {
@@ -236,7 +236,7 @@ public final class ShardCopy implements AutoCloseable {
         read.removeIf(RespKey::isAbsent);
       }
       read.removeIf(skip);
-      read.forEach(key -> listHashes.remove(new DatabaseKey(database, key.name())));
+      read.forEach(key -> listHashCache.remove(new DatabaseKey(database, key.name())));
       List<RespKey> rest =
           isTracked || directWrites == null
               ? read
@@ -257,7 +257,7 @@ public final class ShardCopy implements AutoCloseable {
     return withRetries(() -> {
       TargetClock clock = clockOf(target.server());
       RespKey original = open(key.database(), List.of(key.name()), clock).getFirst();
-      long[] known = listHashes.remove(key);
+      long[] known = listHashCache.remove(key);
       if (original.type() == KeyType.LIST) {
         ListSync sync =
             new ListSync(
@@ -267,7 +267,7 @@ public final class ShardCopy implements AutoCloseable {
                 writer(key.database(), clock));
         DeltaSync.Result result = sync.run();
         if (result == DeltaSync.Result.UPDATED || result == DeltaSync.Result.WAS_EQUAL) {
-          listHashes.put(key, sync.hashes());
+          listHashCache.put(key, sync.hashes());
         }
         return result;
       }
@@ -312,8 +312,8 @@ public final class ShardCopy implements AutoCloseable {
    * Returns the hashes among the given keys whose field expiry times are not copied, each with a
    * reason.
    */
-  Map<ByteString, String> expiringFields(int database, List<ByteString> keys, SourceState state)
-      throws InterruptedException {
+  Map<ByteString, String> hashesLosingFieldExpiry(
+      int database, List<ByteString> keys, SourceState state) throws InterruptedException {
     String reason = fieldExpiryLossReason;
     return withRetries(() ->
         reason != null
@@ -408,7 +408,7 @@ public final class ShardCopy implements AutoCloseable {
     for (RespKey key : keys) {
       readListener.accept(database, key);
       if (key.type() != null) {
-        copiedNames.add(database, key.name());
+        copiedKeyNames.add(database, key.name());
       }
     }
     // Adapt the batch size to the values, because a value that exceeds the reply memory limit is
@@ -439,7 +439,8 @@ public final class ShardCopy implements AutoCloseable {
     long seen = 0;
     String cursor = "0";
     do {
-      boolean listsAll = target.isFlotilla() && server.equals(source.server) && !hasSeenOtherPrefix;
+      boolean listsAll =
+          target.isFlotilla() && server.equals(source.server) && !hasSeenKeyOutsidePrefix;
       // Redis may return slightly more keys than COUNT, and they should still fit in one batch.
       Object[] scan = {
         "SCAN", cursor, "MATCH", listsAll ? "*" : scope.pattern(), "COUNT", MAX_BATCH_KEYS - 20
@@ -447,7 +448,7 @@ public final class ShardCopy implements AutoCloseable {
       Reply page = withRetries(() -> server.inDatabase(database).call(scan));
       List<ByteString> all = RedisReplies.strings(RedisReplies.item(page, 1));
       seen += all.size();
-      hasSeenOtherPrefix |= listsAll && !all.stream().allMatch(scope::includesName);
+      hasSeenKeyOutsidePrefix |= listsAll && !all.stream().allMatch(scope::includesName);
       if (!inBatches(all.stream().filter(scope::includesName).toList(), visitor)) {
         return -1;
       }

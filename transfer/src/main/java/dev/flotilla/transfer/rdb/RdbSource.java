@@ -177,7 +177,7 @@ public final class RdbSource implements KeySource {
 
   private void reportModule(String type) {
     if (modules.size() < MAX_REPORTED_MODULES && modules.add(type)) {
-      report.note(
+      report.printNotice(
           "warning: what the module of the type %s keeps beside keys, such as search indexes, is not imported"
               .formatted(type));
     }
@@ -189,20 +189,22 @@ public final class RdbSource implements KeySource {
    */
   private void reportTraits(RdbFileReader reader) {
     if (reader.lacksChecksum()) {
-      report.note("warning: the file was saved without a checksum, so damage may not show");
+      report.printNotice("warning: the file was saved without a checksum, so damage may not show");
     }
     for (RdbFileReader.Trait trait : reader.traits()) {
       switch (trait) {
         case AOF_BASE, AOF_PREAMBLE ->
-            report.note(
+            report.printNotice(
                 "warning: the file is the start of an append-only file, without any later writes");
         case CLUSTER_SHARD ->
-            report.note("note: the file is from a Redis Cluster, so each master's file is needed");
+            report.printNotice(
+                "note: the file is from a Redis Cluster, so each master's file is needed");
         case KEY_METADATA ->
-            report.note("warning: the metadata that modules have attached to keys is not imported");
+            report.printNotice(
+                "warning: the metadata that modules have attached to keys is not imported");
         case MEMBER_EXPIRY ->
             report.omit("the expiry times of single members", "here these members do not expire");
-        case SEARCH_INDEX -> report.note("warning: search indexes are not imported");
+        case SEARCH_INDEX -> report.printNotice("warning: search indexes are not imported");
       }
     }
   }

@@ -65,7 +65,7 @@ public final class RdbTarget implements KeyTarget {
       // For a few entry sizes, Redis versions disagree on the size of a listpack entry's trailing
       // length field (backlen).
       if (value.hasAmbiguousBacklen()) {
-        report.note(
+        report.printNotice(
             "warning: the stream %s has a value of exactly 16,378 or 2,097,146 bytes. Redis 7.0 loads the file, but Redis 8.8 and Valkey 9.1 cannot. For them, use export --redis."
                 .formatted(formatKey(key)));
       }
@@ -77,7 +77,7 @@ public final class RdbTarget implements KeyTarget {
   private void skipNonRedisKey(SourceKey key) {
 
     if (!RedisKeys.isInternal(key.name()) && ++skippedKeys <= MAX_REPORTED_SKIPPED_KEYS) {
-      report.note("left out: " + formatKey(key));
+      report.printNotice("left out: " + formatKey(key));
     }
   }
 
@@ -95,12 +95,12 @@ public final class RdbTarget implements KeyTarget {
   public void finish() {
     file.finish();
     if (hashesWithExpiringFields > 0 && dialect == RdbDialect.REDIS) {
-      report.note(
+      report.printNotice(
           "note: %,d hashes have fields that expire, so the file needs Redis 7.4 or later. For Valkey 9, use --format valkey."
               .formatted(hashesWithExpiringFields));
     }
     if (skippedKeys > 0) {
-      report.note(
+      report.printNotice(
           "warning: %,d keys are left out, because they are not below redis/0/ to redis/15/. Export them as JSON lines."
               .formatted(skippedKeys));
     }

@@ -52,7 +52,7 @@ public final class DeltaSync {
    */
   private boolean needsTrimmedEntry;
 
-  private @Nullable String start = ElementPage.START;
+  private @Nullable String firstPagePosition = ElementPage.START;
 
   private DeltaSync(RespKey original, KeyType type, RedisLink target, RespWriter writer) {
     this.original = original;
@@ -84,16 +84,16 @@ public final class DeltaSync {
       return Result.FAILED;
     }
     if (skipsOldEntries) {
-      start = ElementPage.after(copy.stream().header().lastId());
+      firstPagePosition = ElementPage.after(copy.stream().header().lastId());
     }
     ElementHashes targetHashes = new ElementHashes(MAX_ELEMENTS);
     read(copy, element -> targetHashes.add(hash(element)));
-    if (!targetHashes.seal()) {
+    if (!targetHashes.sortAndDeduplicate()) {
       return Result.FAILED;
     }
     boolean hasSameMetadata = original.matchesMetadata(copy);
     writeMissing(targetHashes, hasSameMetadata, copy);
-    if (!sourceHashes.seal() || hasFailed()) {
+    if (!sourceHashes.sortAndDeduplicate() || hasFailed()) {
       return Result.FAILED;
     }
     return hasSameMetadata && sourceHashes.hasSameHashes(targetHashes)
@@ -116,12 +116,12 @@ public final class DeltaSync {
                     && pending.id().compareTo(oldest) < 0;
           }
         };
-    original.readPages(start, write);
+    original.readPages(firstPagePosition, write);
     boolean setsHeader = type == KeyType.STREAM && !hasSameMetadata;
     if (setsHeader) {
-      writer.setHeader(name, original.stream().header());
+      writer.setStreamHeader(name, original.stream().header());
     }
-    original.readGroups(write);
+    original.readConsumerGroups(write);
     if (setsHeader) {
       // Trimming comes last, because only an entry that exists can become pending.
       TreeStream.Id first = original.stream().firstId();
@@ -172,7 +172,7 @@ public final class DeltaSync {
     return needsTrimmedEntry
         || original.type() == null
         || !writer.failures().isEmpty()
-        || !writer.streamsWithRejectedGroups().isEmpty();
+        || !writer.streamsWithRejectedConsumerGroups().isEmpty();
   }
 
   private RespKey openCopy() {
@@ -180,8 +180,8 @@ public final class DeltaSync {
   }
 
   private void read(RespKey copy, Consumer<Element> elements) {
-    copy.readPages(start, elements);
-    copy.readGroups(elements);
+    copy.readPages(firstPagePosition, elements);
+    copy.readConsumerGroups(elements);
   }
 
   private long hash(Element element) {

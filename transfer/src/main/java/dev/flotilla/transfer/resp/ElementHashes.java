@@ -16,8 +16,8 @@ import java.util.Arrays;
 final class ElementHashes {
   private static final Hasher64 HASHER = Hashing.komihash5_0();
   private static final ByteString HYPERLOGLOG = ByteString.copyFromUtf8("HYLL");
-  private static final int CACHE_START = 8;
-  private static final int CACHE_END = 16;
+  private static final int CACHED_COUNT_START = 8;
+  private static final int CACHED_COUNT_END = 16;
 
   private final int maxSize;
   private long[] hashes = new long[16];
@@ -61,8 +61,10 @@ final class ElementHashes {
 
   /** Removes a HyperLogLog's cached cardinality, which PFCOUNT updates without a notification. */
   private static ByteString withoutCachedCount(ByteString string) {
-    return string.size() > CACHE_END && string.byteAt(0) == 'H' && string.startsWith(HYPERLOGLOG)
-        ? string.substring(0, CACHE_START).concat(string.substring(CACHE_END))
+    return string.size() > CACHED_COUNT_END
+            && string.byteAt(0) == 'H'
+            && string.startsWith(HYPERLOGLOG)
+        ? string.substring(0, CACHED_COUNT_START).concat(string.substring(CACHED_COUNT_END))
         : string;
   }
 
@@ -88,7 +90,7 @@ final class ElementHashes {
   }
 
   /** Sorts the hashes and removes duplicates. Returns false if the set has overflowed. */
-  boolean seal() {
+  boolean sortAndDeduplicate() {
     Arrays.sort(hashes, 0, size);
     int distinct = 0;
     for (int i = 0; i < size; i++) {

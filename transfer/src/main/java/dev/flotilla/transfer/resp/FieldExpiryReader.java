@@ -37,7 +37,7 @@ public record FieldExpiryReader(boolean isEnabled, long offsetMillis, LongSuppli
   /**
    * Returns the time up to which an expiring field may legitimately be missing on either server.
    */
-  long horizonMillis() {
+  long expiringSoonCutoffMillis() {
     return targetMillis.getAsLong() + RespKey.EXPIRY_TOLERANCE_MILLIS;
   }
 

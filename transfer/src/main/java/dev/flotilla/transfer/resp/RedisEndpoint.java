@@ -61,7 +61,7 @@ public final class RedisEndpoint implements AutoCloseable {
     return failovers;
   }
 
-  public void raiseStringLimit(int bytes) {
+  public void raiseMaxBulkStringBytes(int bytes) {
     if (bytes > maxStringBytes) {
       maxStringBytes = bytes;
       close();

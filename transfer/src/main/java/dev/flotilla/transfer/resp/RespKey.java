@@ -351,12 +351,13 @@ public final class RespKey {
         && firstPage != null
         && firstPage.next() == null
         && firstPage.elements().stream()
-            .allMatch(field -> ((Element.Field) field).hasExpired(fieldExpiry.horizonMillis()));
+            .allMatch(field ->
+                ((Element.Field) field).hasExpired(fieldExpiry.expiringSoonCutoffMillis()));
   }
 
   /** Reads all elements. A stream's consumer groups come first, as {@link RespTarget} requires. */
   public void read(Consumer<Element> elements) {
-    readGroups(elements);
+    readConsumerGroups(elements);
     boolean[] isEmpty = {true};
     readPages(ElementPage.START, elements.andThen(_ -> isEmpty[0] = false));
     if (isEmpty[0] && type != KeyType.STREAM) {
@@ -364,7 +365,7 @@ public final class RespKey {
     }
   }
 
-  void readGroups(Consumer<Element> elements) {
+  void readConsumerGroups(Consumer<Element> elements) {
     if (hasConsumerGroups()) {
       new ConsumerGroupReader(link, name, clockMillis, this::onError)
           .read(stream.header().entriesAdded(), elements);
@@ -467,12 +468,12 @@ public final class RespKey {
 
   private boolean matchesElements(RespKey copy) {
     KeyType kind = Objects.requireNonNull(type);
-    long startMillis = fieldExpiry.horizonMillis();
+    long startMillis = fieldExpiry.expiringSoonCutoffMillis();
     ValueDigest own = new ValueDigest(kind, startMillis);
     ValueDigest other = new ValueDigest(kind, startMillis);
     read(own);
     copy.read(other);
-    long endMillis = fieldExpiry.horizonMillis();
+    long endMillis = fieldExpiry.expiringSoonCutoffMillis();
     return own.excludingExpiredBy(endMillis) == other.excludingExpiredBy(endMillis);
   }
 

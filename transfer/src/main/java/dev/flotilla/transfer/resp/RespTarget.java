@@ -60,7 +60,7 @@ public final class RespTarget implements KeyTarget {
     }
     writer.flush();
     writer
-        .streamsWithRejectedGroups()
+        .streamsWithRejectedConsumerGroups()
         .forEach(key ->
             problems.putIfAbsent(
                 key, "its entries are copied, but consumer groups need flotilla upgrade finalize"));
@@ -86,8 +86,8 @@ public final class RespTarget implements KeyTarget {
         createEmptyStream(name);
       }
       removePlaceholders(name);
-      writer.setHeader(name, header);
-      groups.forEach(group -> writer.setPosition(name, group));
+      writer.setStreamHeader(name, header);
+      groups.forEach(group -> writer.setConsumerGroupPosition(name, group));
     }
     writer.expire(name, key.expiresAtMillis());
   }

@@ -41,7 +41,7 @@ public final class RespWriter {
   private final List<List<ByteString>> commands = new ArrayList<>();
   private final List<ByteString> keys = new ArrayList<>();
   private final Map<ByteString, String> failures = new LinkedHashMap<>();
-  private final Set<ByteString> streamsWithRejectedGroups = new LinkedHashSet<>();
+  private final Set<ByteString> streamsWithRejectedConsumerGroups = new LinkedHashSet<>();
 
   private record ExpiryKey(ByteString key, long atMillis) {}
 
@@ -77,8 +77,8 @@ public final class RespWriter {
    * Returns the streams whose consumer groups Flotilla rejected because the cluster's upgrade is
    * not finalized.
    */
-  Set<ByteString> streamsWithRejectedGroups() {
-    return streamsWithRejectedGroups;
+  Set<ByteString> streamsWithRejectedConsumerGroups() {
+    return streamsWithRejectedConsumerGroups;
   }
 
   void setString(ByteString key, ByteString value, long expiresAtMillis) {
@@ -117,7 +117,7 @@ public final class RespWriter {
       }
       case Element.Group group -> {
         send(key, "XGROUP", "CREATE", key, group.group(), group.lastId());
-        setPosition(key, group);
+        setConsumerGroupPosition(key, group);
       }
       case Element.Consumer consumer ->
           send(key, "XGROUP", "CREATECONSUMER", key, consumer.group(), consumer.name());
@@ -167,10 +167,10 @@ public final class RespWriter {
   }
 
   /**
-   * Sets a consumer group's position. Must follow {@link #setHeader}, because Redis 8.8 caps
+   * Sets a consumer group's position. Must follow {@link #setStreamHeader}, because Redis 8.8 caps
    * entries-read at entries-added.
    */
-  void setPosition(ByteString key, Element.Group group) {
+  void setConsumerGroupPosition(ByteString key, Element.Group group) {
     List<ByteString> set = command("XGROUP", "SETID", key, group.group(), group.lastId());
     if (group.entriesRead() >= 0) {
       set.addAll(command("ENTRIESREAD", group.entriesRead()));
@@ -178,7 +178,7 @@ public final class RespWriter {
     enqueue(key, set);
   }
 
-  void setHeader(ByteString key, StreamHeader header) {
+  void setStreamHeader(ByteString key, StreamHeader header) {
     List<ByteString> set = command("XSETID", key, header.lastId());
     if (header.entriesAdded() >= 0) {
       set.addAll(
@@ -287,7 +287,7 @@ public final class RespWriter {
           throw new RefusalException(target + " answered " + text);
         }
         if (text.contains("upgrade finalize")) {
-          streamsWithRejectedGroups.add(keys.get(i));
+          streamsWithRejectedConsumerGroups.add(keys.get(i));
         } else if (!text.startsWith("BUSYGROUP")) {
           failures.putIfAbsent(keys.get(i), text);
         }

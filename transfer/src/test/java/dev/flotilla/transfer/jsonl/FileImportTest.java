@@ -67,7 +67,7 @@ class FileImportTest {
           }
 
           @Override
-          public boolean combinesWrites() {
+          public boolean batchesWrites() {
             return isDirect;
           }
         };

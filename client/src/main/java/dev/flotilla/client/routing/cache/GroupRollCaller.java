@@ -64,7 +64,7 @@ final class GroupRollCaller {
    * The keys of cache hits, which are reported to a leader that needs them for LRU eviction ({@code
    * wantsUses}).
    */
-  final ServedKeys served = new ServedKeys();
+  final ServedKeys servedKeys = new ServedKeys();
 
   private final RollCalls rollCalls;
   private final RecordCache cache;
@@ -85,15 +85,15 @@ final class GroupRollCaller {
   long lastRoundStartNanos;
 
   /** The round-trip time to the leader of the last round, or 0 within a data centre. */
-  long leaderDistanceNanos;
+  long leaderWanRttNanos;
 
   /** The maximum age of the records that a stale read may return. */
   long staleBoundNanos = RollCalls.staleBoundNanos(0);
 
   /** The time until which rounds run periodically even if no read waits. */
-  long warmUntilNanos;
+  long refreshUntilNanos;
 
-  long warmIntervalNanos;
+  long refreshIntervalNanos;
 
   /**
    * The start of the last round that confirmed the current invalidation log; valid if {@link
@@ -109,7 +109,7 @@ final class GroupRollCaller {
     this.cache = rollCalls.cache;
     this.groupCache = new GroupCache(id, cache, rollCalls.events);
     this.bypassUntilNanos = nowNanos;
-    this.warmUntilNanos = nowNanos;
+    this.refreshUntilNanos = nowNanos;
     this.lastRoundStartNanos = nowNanos - TimeUnit.SECONDS.toNanos(1);
   }
 
@@ -142,10 +142,10 @@ final class GroupRollCaller {
   boolean mayStartRound(long nowNanos) {
     RollCallRound last = rounds.peekLast();
     return last == null
-        || (last.distanceNanos > 0
+        || (last.wanRttNanos > 0
             && !last.stalled
             && nowNanos - lastRoundStartNanos
-                >= Math.max(RollCalls.CHECK_NANOS, leaderDistanceNanos / MAX_PIPELINED_ROUNDS)
+                >= Math.max(RollCalls.CHECK_NANOS, leaderWanRttNanos / MAX_PIPELINED_ROUNDS)
             && last.leader.equals(rollCalls.leaders.apply(id)));
   }
 
@@ -168,10 +168,10 @@ final class GroupRollCaller {
         new RollCallRound(
             leader, nowNanos, groupCache.currentCursor(), lookups, keysToFetch(lookups));
     rounds.add(round);
-    leaderDistanceNanos = rollCalls.voters.distanceNanos(leader.node());
-    round.distanceNanos = leaderDistanceNanos;
+    leaderWanRttNanos = rollCalls.voters.wanRttNanos(leader.node());
+    round.wanRttNanos = leaderWanRttNanos;
     ByteString request =
-        served
+        servedKeys
             .addTo(groupCache.newRequest(), nowNanos)
             .addAllKeys(round.requestedKeys)
             .build()
@@ -179,10 +179,10 @@ final class GroupRollCaller {
     rollCalls.send(
         leader.node(), id, request, TIMEOUT_MILLIS, reply -> onLeaderReply(round, reply));
     queryVoters(round);
-    if (round.distanceNanos > 0) {
+    if (round.wanRttNanos > 0) {
       probeUnresponsiveVoters(round);
     }
-    round.blocksOtherGroups = round.distanceNanos == 0;
+    round.blocksOtherGroups = round.wanRttNanos == 0;
     return round.blocksOtherGroups;
   }
 
@@ -270,7 +270,7 @@ final class GroupRollCaller {
         break;
       }
       RollCallRound.VoterQuery voter = current.addQuery(node);
-      current.distanceNanos = Math.max(current.distanceNanos, rollCalls.voters.distanceNanos(node));
+      current.wanRttNanos = Math.max(current.wanRttNanos, rollCalls.voters.wanRttNanos(node));
       requestTerm(node, reply -> onVoterReply(current, voter, reply));
     }
     return current.missingVotes(voters, term, true) <= 0;
@@ -297,7 +297,7 @@ final class GroupRollCaller {
       round.lookups.forEach(rollCalls::fallBack);
       return;
     }
-    served.setEnabled(page.getWantsUses(), round.sentNanos);
+    servedKeys.setEnabled(page.getWantsUses(), round.sentNanos);
     isConfirmed &= result != GroupCache.AdvanceResult.RESET;
     if (result != GroupCache.AdvanceResult.OVERTAKEN) {
       fill(round, page, fillNumber);
@@ -381,7 +381,7 @@ final class GroupRollCaller {
     if (confirmed.logEpoch == groupCache.logEpoch() && !isConfirmedAfter(confirmed.sentNanos)) {
       isConfirmed = true;
       confirmedNanos = confirmed.sentNanos;
-      staleBoundNanos = RollCalls.staleBoundNanos(confirmed.distanceNanos);
+      staleBoundNanos = RollCalls.staleBoundNanos(confirmed.wanRttNanos);
     }
     end(confirmed);
     rollCalls.events.onLeaderConfirmed(confirmed.lookups.size());
@@ -414,7 +414,7 @@ final class GroupRollCaller {
       lookup.fetchedKeys += cache.fillNumber(address) > lookup.fillNumberAtArrival ? 1 : 0;
       CachedRecord record = cache.read(address, lookup.hashes[i], key);
       lookup.records[i] = record;
-      served.add(lookup.hashes[i]);
+      servedKeys.add(lookup.hashes[i]);
       lookup.valueBytes += record.value().size();
       if (record.isExpired(groupCache.groupMillis())
           || lookup.valueBytes > Lookup.MAX_VALUE_BYTES) {
@@ -436,13 +436,13 @@ final class GroupRollCaller {
         break;
       }
       unblockOtherGroups(current);
-      long distance = current.distanceNanos;
-      if (waitedNanos >= Math.max(STALL_NANOS + 2 * distance, STALL_FACTOR * averageRoundNanos)) {
+      long wanRtt = current.wanRttNanos;
+      if (waitedNanos >= Math.max(STALL_NANOS + 2 * wanRtt, STALL_FACTOR * averageRoundNanos)) {
         markStalled(current);
         return;
       }
       if (waitedNanos
-              >= Math.max(HEDGE_NANOS + distance * 5 / 4, STALL_FACTOR * averageRoundNanos / 2)
+              >= Math.max(HEDGE_NANOS + wanRtt * 5 / 4, STALL_FACTOR * averageRoundNanos / 2)
           && current.leaderHasAnswered
           && !current.hedged) {
         current.voterQueries.stream()

@@ -78,7 +78,7 @@ final class RollCallRound {
   Set<ByteString> omittedKeys = Set.of();
 
   /** The longest round-trip time to a queried node, or 0 within a data centre. */
-  long distanceNanos;
+  long wanRttNanos;
 
   boolean leaderHasAnswered;
 

@@ -138,7 +138,7 @@ public final class RollCalls {
    */
   public static long staleBoundNanos(long roundTripNanos) {
     return STALE_BOUND.toNanos()
-        + (roundTripNanos < FAR_NANOS ? 0 : RoundTrip.distance(roundTripNanos));
+        + (roundTripNanos < FAR_NANOS ? 0 : RoundTrip.wanRtt(roundTripNanos));
   }
 
   // ---- reads ----
@@ -188,7 +188,7 @@ public final class RollCalls {
         return false;
       }
       lookup.records[i] = record;
-      group.served.add(lookup.hashes[i]);
+      group.servedKeys.add(lookup.hashes[i]);
     }
     lookup.groupMillis = millis;
     events.onStaleRead(lookup.groups.length);
@@ -381,7 +381,7 @@ public final class RollCalls {
     GroupRollCaller group = ownerOf(key, layout);
     long now = now();
     keepWarm(group, SPECULATIVE_REFRESH_NANOS, now);
-    long oldest = now - 5 * SPECULATIVE_REFRESH_NANOS - group.leaderDistanceNanos;
+    long oldest = now - 5 * SPECULATIVE_REFRESH_NANOS - group.leaderWanRttNanos;
     return !group.groupCache.hasReservations() && group.groupCache.wasRefreshedAfter(oldest);
   }
 
@@ -433,10 +433,10 @@ public final class RollCalls {
     roundsScheduled = false;
     long now = now();
     for (GroupRollCaller group : List.copyOf(active)) {
-      boolean isWarm = group.warmUntilNanos - now > 0;
+      boolean isWarm = group.refreshUntilNanos - now > 0;
       boolean isDue =
           group.hasWaiting()
-              || (isWarm && now - group.lastRoundStartNanos >= group.warmIntervalNanos);
+              || (isWarm && now - group.lastRoundStartNanos >= group.refreshIntervalNanos);
       if (isDue && (group.hasWaiting() || group.acceptsReads(now)) && group.mayStartRound(now)) {
         blockingRounds += group.startRound(now) ? 1 : 0;
       } else if (!isDue && !isWarm && !group.needsChecks()) {
@@ -470,9 +470,10 @@ public final class RollCalls {
   }
 
   private void keepWarm(GroupRollCaller group, long pauseNanos, long now) {
-    boolean wasWarm = group.warmUntilNanos - now > 0;
-    group.warmIntervalNanos = wasWarm ? Math.min(group.warmIntervalNanos, pauseNanos) : pauseNanos;
-    group.warmUntilNanos = now + WARM_NANOS;
+    boolean wasWarm = group.refreshUntilNanos - now > 0;
+    group.refreshIntervalNanos =
+        wasWarm ? Math.min(group.refreshIntervalNanos, pauseNanos) : pauseNanos;
+    group.refreshUntilNanos = now + WARM_NANOS;
     if (!wasWarm) {
       activate(group);
       scheduleWarming();
@@ -490,7 +491,7 @@ public final class RollCalls {
     warmingScheduled = false;
     scheduleRounds();
     long now = now();
-    if (active.stream().anyMatch(group -> group.warmUntilNanos - now > 0)) {
+    if (active.stream().anyMatch(group -> group.refreshUntilNanos - now > 0)) {
       scheduleWarming();
     }
   }

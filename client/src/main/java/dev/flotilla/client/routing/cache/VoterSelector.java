@@ -33,8 +33,8 @@ final class VoterSelector {
     this.nodes = nodes;
   }
 
-  long distanceNanos(int node) {
-    return RoundTrip.distance(nodes.to(node).roundTripNanos());
+  long wanRttNanos(int node) {
+    return RoundTrip.wanRtt(nodes.to(node).roundTripNanos());
   }
 
   /** Returns the best voter that the round has not queried, or 0 if none is left. */
@@ -50,7 +50,7 @@ final class VoterSelector {
   }
 
   private boolean isBetter(int node, int other) {
-    long nearerBy = distanceNanos(other) - distanceNanos(node);
+    long nearerBy = wanRttNanos(other) - wanRttNanos(node);
     if (Math.abs(nearerBy) < RoundTrip.MIN_DIFFERENCE_NANOS) {
       return lastSlowEvent.getOrDefault(node, 0L) < lastSlowEvent.getOrDefault(other, 0L);
     }

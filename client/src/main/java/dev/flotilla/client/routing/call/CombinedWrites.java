@@ -58,7 +58,7 @@ final class CombinedWrites {
     this.timeoutNanos = options.defaultTimeout().toNanos();
     this.maxUnanswered = options.maxInFlightPerGroup() / 4;
     this.router = router;
-    this.queue = new GroupCommit<>(environment, router::distanceNanos, Runnable::run, this::send);
+    this.queue = new GroupCommit<>(environment, router::wanRttNanos, Runnable::run, this::send);
   }
 
   boolean accepts(KvRequest.Write write) {

@@ -42,7 +42,7 @@ public final class GroupCommit<T> {
   }
 
   private final RouterEnvironment environment;
-  private final LongSupplier distanceNanos;
+  private final LongSupplier wanRttNanos;
   private final Consumer<Runnable> executor;
   private final Consumer<List<T>> send;
 
@@ -60,17 +60,17 @@ public final class GroupCommit<T> {
   /**
    * Creates an empty queue.
    *
-   * @param distanceNanos supplies the round-trip time to other sites, or 0. Between sites no write
+   * @param wanRttNanos supplies the round-trip time to other sites, or 0. Between sites no write
    *     waits, because writes are then in flight due to latency rather than a lack of capacity
    * @param executor runs {@code send}; writes that are added before it runs join the same batch
    */
   public GroupCommit(
       RouterEnvironment environment,
-      LongSupplier distanceNanos,
+      LongSupplier wanRttNanos,
       Consumer<Runnable> executor,
       Consumer<List<T>> send) {
     this.environment = environment;
-    this.distanceNanos = distanceNanos;
+    this.wanRttNanos = wanRttNanos;
     this.executor = executor;
     this.send = send;
   }
@@ -123,7 +123,7 @@ public final class GroupCommit<T> {
     queue.isScheduled =
         inFlight < MIN_IN_FLIGHT
             || queue.writes.size() >= Math.min(inFlight, MAX_QUEUED)
-            || (queue.timeout == null && distanceNanos.getAsLong() > 0);
+            || (queue.timeout == null && wanRttNanos.getAsLong() > 0);
     return queue.isScheduled;
   }
 

@@ -5,11 +5,11 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
-import dev.flotilla.client.routing.leader.Distance;
 import dev.flotilla.client.routing.leader.GroupBreaker;
 import dev.flotilla.client.routing.leader.GroupMembership;
 import dev.flotilla.client.routing.leader.LeaderCache;
 import dev.flotilla.client.routing.leader.LeaderFinder;
+import dev.flotilla.client.routing.leader.WanRtt;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -41,14 +41,14 @@ final class GroupRoute {
   final GroupBreaker breaker;
   final RetryBudget retries;
   final RetryBudget largeRetries;
-  final Distance distance;
+  final WanRtt wanRtt;
   final LeaderFinder finder;
-  final NearReplica near;
+  final NearReplica nearReplicas;
 
   /**
    * Detects when watches have seen no new log entry for so long that the leader should be checked.
    */
-  final IdlePollDetector polls = new IdlePollDetector();
+  final IdlePollDetector idlePolls = new IdlePollDetector();
 
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicLong inFlightBytes = new AtomicLong();
@@ -72,10 +72,10 @@ final class GroupRoute {
     breaker = new GroupBreaker(name, environment.ticker());
     retries = new RetryBudget(options, environment);
     largeRetries =
-        new RetryBudget(options.withRetries(LARGE_ATTEMPTS, options.retryReserve()), environment);
-    distance = new Distance(members::members, nodes);
-    finder = new LeaderFinder(id, members, distance, leaders, nodes, environment, onUnreachable);
-    near = new NearReplica(members, distance, nodes, finder, environment.ticker().nanoTime());
+        new RetryBudget(options.withRetries(LARGE_ATTEMPTS, options.maxRetryTokens()), environment);
+    wanRtt = new WanRtt(members::members, nodes);
+    finder = new LeaderFinder(id, members, wanRtt, leaders, nodes, environment, onUnreachable);
+    nearReplicas = new NearReplica(members, wanRtt, nodes, finder, environment.ticker().nanoTime());
     maxInFlight = options.maxInFlightPerGroup();
   }
 
@@ -84,7 +84,7 @@ final class GroupRoute {
    * metadata group (the Raft group that stores the cluster's configuration) stay with its leader.
    */
   int nearReplica(GroupView.@Nullable Leader leader, long nowNanos) {
-    return GroupView.isMeta(name, kind) ? NearReplica.NONE : near.choose(leader, nowNanos);
+    return GroupView.isMeta(name, kind) ? NearReplica.NONE : nearReplicas.choose(leader, nowNanos);
   }
 
   /** A replica, and the log index at which it has answered a stale read. */

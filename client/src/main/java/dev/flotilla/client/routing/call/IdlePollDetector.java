@@ -22,7 +22,7 @@ final class IdlePollDetector {
     } else if (!idle) {
       idle = true;
       idleSinceNanos = nowNanos;
-    } else if (nowNanos - idleSinceNanos >= RetryState.POLL_CHECK_NANOS) {
+    } else if (nowNanos - idleSinceNanos >= RetryState.POLL_LEADER_CHECK_NANOS) {
       idleSinceNanos = nowNanos;
       return true;
     }

@@ -3,9 +3,9 @@ package dev.flotilla.client.routing.call;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.NodeConnections;
-import dev.flotilla.client.routing.leader.Distance;
 import dev.flotilla.client.routing.leader.GroupMembership;
 import dev.flotilla.client.routing.leader.LeaderFinder;
+import dev.flotilla.client.routing.leader.WanRtt;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.link.RoundTrip;
@@ -24,7 +24,7 @@ final class NearReplica {
   private static final long EXCLUSION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final GroupMembership members;
-  private final Distance distance;
+  private final WanRtt wanRtt;
   private final NodeConnections nodes;
   private final LeaderFinder finder;
   private final Map<Integer, Long> excludedUntilNanos = new ConcurrentHashMap<>();
@@ -32,12 +32,12 @@ final class NearReplica {
 
   NearReplica(
       GroupMembership members,
-      Distance distance,
+      WanRtt wanRtt,
       NodeConnections nodes,
       LeaderFinder finder,
       long nowNanos) {
     this.members = members;
-    this.distance = distance;
+    this.wanRtt = wanRtt;
     this.nodes = nodes;
     this.finder = finder;
     this.nextSearchNanos = nowNanos;
@@ -48,7 +48,7 @@ final class NearReplica {
    * if the leader is unknown), and otherwise {@link #NONE}.
    */
   int choose(@Nullable Leader leader, long nowNanos) {
-    long farthest = distance.nanos(nowNanos);
+    long farthest = wanRtt.nanos(nowNanos);
     if (farthest == 0) {
       return NONE;
     }
@@ -77,7 +77,7 @@ final class NearReplica {
   }
 
   /** Returns whether the reply comes from the leader or from a replica in contact with a leader. */
-  static boolean isCurrent(Reply reply) {
+  static boolean isInContactWithLeader(Reply reply) {
     return reply.getOutcome() == Outcome.OUTCOME_APPLIED && reply.hasLeader();
   }
 

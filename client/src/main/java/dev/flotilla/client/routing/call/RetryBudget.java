@@ -41,7 +41,7 @@ final class RetryBudget {
             .build();
     retry = Retry.of("router", config);
     ticker = environment.ticker();
-    maxTokens = options.retryReserve();
+    maxTokens = options.maxRetryTokens();
     tokens = maxTokens;
     lastNanos = ticker.nanoTime();
   }

@@ -45,7 +45,7 @@ final class RetryState {
   private static final long SUSPECT_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   /** Replaces both intervals above for a long poll, which is expected to wait. */
-  static final long POLL_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
+  static final long POLL_LEADER_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final @Nullable RetryReason reason;
   private final String detail;
@@ -78,13 +78,13 @@ final class RetryState {
    * Returns how long a request waits for a response before its first or next search for a newer
    * leader.
    */
-  static long checkDelay(Op op, boolean again, long distanceNanos) {
+  static long leaderCheckDelay(Op op, boolean again, long wanRttNanos) {
     if (op == Op.MVCC_WATCH) {
-      return POLL_CHECK_NANOS;
+      return POLL_LEADER_CHECK_NANOS;
     }
     return again
         ? SUSPECT_EVERY_NANOS
-        : SUSPECT_AFTER_NANOS + SUSPECT_AFTER_ROUND_TRIPS * distanceNanos;
+        : SUSPECT_AFTER_NANOS + SUSPECT_AFTER_ROUND_TRIPS * wanRttNanos;
   }
 
   RetryState forHandover(RetryReason next) {
@@ -101,7 +101,7 @@ final class RetryState {
   }
 
   /** Returns whether the request waits for its key, which says nothing about the group's health. */
-  boolean isForKey() {
+  boolean isWaitingForKey() {
     return KEY_REASONS.contains(reason);
   }
 
@@ -117,7 +117,7 @@ final class RetryState {
             (router.now() - startNanos) / 8, MIN_HANDOVER_PAUSE_NANOS, MAX_HANDOVER_PAUSE_NANOS);
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.
-    if (deadlineNanos - router.now() > 2 * pauseNanos + 2 * group.distance.nanos(router.now())) {
+    if (deadlineNanos - router.now() > 2 * pauseNanos + 2 * group.wanRtt.nanos(router.now())) {
       router.timer.after(pauseNanos, resume);
     }
   }

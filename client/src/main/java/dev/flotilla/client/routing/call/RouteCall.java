@@ -46,7 +46,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** The session that numbered the command, or null if the caller did or this is a query. */
   private final @Nullable ClientSession session;
 
-  private final long ownSeq;
+  private final long sessionSeq;
   private final long startNanos;
   private final long deadlineNanos;
   private final RetryPolicy retryPolicy;
@@ -65,7 +65,7 @@ final class RouteCall<A extends GroupAnswer> {
   private boolean maybeApplied;
   private @Nullable Leader target;
   private long lastTerm = -1;
-  private volatile RetryState waiting = RetryState.INITIAL;
+  private volatile RetryState retryState = RetryState.INITIAL;
   private RouterEnvironment.@Nullable Cancellable timer;
 
   /** Creates a call. The identity (client id and sequence number) is null for a query. */
@@ -74,7 +74,7 @@ final class RouteCall<A extends GroupAnswer> {
       GroupRoute group,
       GroupRequest<A> request,
       @Nullable CallerIdentity identity,
-      boolean own,
+      boolean routerAssigned,
       long timeoutNanos,
       RetryPolicy retryPolicy) {
     this.retryPolicy = retryPolicy;
@@ -82,8 +82,8 @@ final class RouteCall<A extends GroupAnswer> {
     this.group = group;
     this.request = request;
     this.body = request.encode(identity);
-    this.session = own ? group.session : null;
-    this.ownSeq = own && identity != null ? identity.seq() : 0;
+    this.session = routerAssigned ? group.session : null;
+    this.sessionSeq = routerAssigned && identity != null ? identity.seq() : 0;
     this.startNanos = router.now();
     this.deadlineNanos = startNanos + timeoutNanos;
   }
@@ -91,7 +91,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** Starts the call. The future completes normally, by the deadline or shortly after. */
   CompletableFuture<A> start() {
     retries().deposit();
-    armTimer(RetryState.checkDelay(request.op(), false, group.distance.nanos(startNanos)));
+    armTimer(RetryState.leaderCheckDelay(request.op(), false, group.wanRtt.nanos(startNanos)));
     proceed(0, true);
     return answer;
   }
@@ -129,7 +129,7 @@ final class RouteCall<A extends GroupAnswer> {
       if (current) {
         group = to;
         lastTerm = -1;
-        waiting = waiting.resetAttempts();
+        retryState = retryState.resetAttempts();
       }
     }
     (current ? from : to).withdraw(request.bytes());
@@ -140,7 +140,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void proceed(int atStep, boolean first) {
     if (!first) {
-      retryPolicy.onWait(waiting.reasonAtDeadline().phase(), group.id, startNanos, router.now());
+      retryPolicy.onWait(retryState.reasonAtDeadline().phase(), group.id, startNanos, router.now());
     }
     if (!first && !retryPolicy.mayRetry(isInDoubt())) {
       fail(atStep, FailureCode.OVERLOADED, "its caller has stopped waiting");
@@ -223,7 +223,7 @@ final class RouteCall<A extends GroupAnswer> {
             ? router.nodes.forLargeAnswers(leader.node())
             : router.nodes.to(leader.node());
     Consumer<Reply> onReply = reply -> onReply(sent, group, leader, reply);
-    if (request.command()) {
+    if (request.isWrite()) {
       channel.command(group.id, body, timeoutMillis, onReply);
     } else {
       channel.query(
@@ -232,7 +232,10 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   private void onReply(int sent, GroupRoute group, Leader from, Reply reply) {
-    if (beganNear && sent == 1 && !NearReplica.isCurrent(reply) && tryLeader(group, from)) {
+    if (beganNear
+        && sent == 1
+        && !NearReplica.isInContactWithLeader(reply)
+        && tryLeader(group, from)) {
       return;
     }
     switch (reply.getOutcome()) {
@@ -245,7 +248,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** Excludes the near replica and retries at the leader, if another node is known to lead. */
   private boolean tryLeader(GroupRoute group, Leader near) {
     Leader leader = router.leaders.get(group.id);
-    group.near.exclude(near.node(), router.now());
+    group.nearReplicas.exclude(near.node(), router.now());
     if (leader == null || leader.node() == near.node()) {
       return false;
     }
@@ -337,8 +340,8 @@ final class RouteCall<A extends GroupAnswer> {
       if (done || step != sent) {
         return;
       }
-      next = beginWait(waiting.forHandover(reason));
-      waits = maybeApplied || request.waitsForMove() || !waiting.isForKey();
+      next = beginWait(retryState.forHandover(reason));
+      waits = maybeApplied || request.waitsForMigration() || !retryState.isWaitingForKey();
       lastTerm = -1;
     }
     if (!waits) {
@@ -363,9 +366,9 @@ final class RouteCall<A extends GroupAnswer> {
         // The attempt was abandoned before and already counted as unknown.
         return;
       }
-      wait = waiting.afterFault(reason, detail, retries());
+      wait = retryState.afterFault(reason, detail, retries());
       next = beginWait(wait);
-      maybeApplied |= unknown && request.command();
+      maybeApplied |= unknown && request.isWrite();
       termTried = lastTerm;
     }
     if (hasMoved()) {
@@ -379,7 +382,7 @@ final class RouteCall<A extends GroupAnswer> {
 
   /** Ends the attempt, and returns the step of the wait. */
   private synchronized int beginWait(RetryState wait) {
-    waiting = wait;
+    retryState = wait;
     inFlight = false;
     target = null;
     return ++step;
@@ -416,18 +419,19 @@ final class RouteCall<A extends GroupAnswer> {
     }
     boolean suspicious = asked != null && asked.term() > 0;
     // Armed first, so that the deadline holds even if the search for a leader fails.
-    armTimer(RetryState.checkDelay(request.op(), suspicious, group.distance.nanos(router.now())));
+    armTimer(
+        RetryState.leaderCheckDelay(request.op(), suspicious, group.wanRtt.nanos(router.now())));
     if (asked != null && hasMoved()) {
       // The group may be gone, and then no leader of a newer term would ever end this attempt.
       retry(suspected, true, RetryReason.WRONG_SHARD, "");
     } else if (asked != null && beganNear && suspected == 1) {
-      group.near.exclude(asked.node(), router.now());
+      group.nearReplicas.exclude(asked.node(), router.now());
       retry(suspected, false, RetryReason.NODE_LOST, "the nearest replica does not answer");
     } else if (suspicious) {
       // The leader may be frozen, or partitioned from its group but not from this client. The
       // attempt is abandoned only if there is a leader of a newer term: a slow disk is no reason to
       // send everything twice.
-      group.polls.leaderChecked();
+      group.idlePolls.leaderChecked();
       group.finder.find(() -> onSuspicionChecked(suspected));
     }
   }
@@ -448,7 +452,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** Checks the leader if the long polls of watches have seen no new log entry for a while. */
   private void pollEnded(long index) {
     if (request.op() == Op.MVCC_WATCH
-        && group.polls.onPollEnded(index, router.now())
+        && group.idlePolls.onPollEnded(index, router.now())
         && router.leaders.get(group.id) != null) {
       group.finder.find(() -> {});
     }
@@ -488,7 +492,7 @@ final class RouteCall<A extends GroupAnswer> {
       if (done || step != atStep) {
         return;
       }
-      wait = waiting;
+      wait = retryState;
     }
     RetryReason last = wait.reasonToGiveUp();
     if (last == RetryReason.REDIRECTED) {
@@ -496,7 +500,7 @@ final class RouteCall<A extends GroupAnswer> {
       return;
     }
     if (last == RetryReason.NODE_LOST) {
-      router.unreachable(); // stale reads, such as those of watches, start no leader search
+      router.reportUnreachable(); // stale reads, such as those of watches, start no leader search
     }
     finish(last.code(), wait.messageToGiveUp());
   }
@@ -506,8 +510,8 @@ final class RouteCall<A extends GroupAnswer> {
     RetryReason last;
     synchronized (this) {
       unanswered = inFlight;
-      last = waiting.reasonAtDeadline();
-      maybeApplied |= inFlight && request.command();
+      last = retryState.reasonAtDeadline();
+      maybeApplied |= inFlight && request.isWrite();
     }
     if (unanswered) {
       finish(FailureCode.TIMEOUT, "the group gave no answer in time");
@@ -519,11 +523,11 @@ final class RouteCall<A extends GroupAnswer> {
 
   private void finish(FailureCode code, String message) {
     boolean unknown;
-    boolean forKey;
+    boolean waitsForKey;
     synchronized (this) {
-      forKey = waiting.isForKey();
+      waitsForKey = retryState.isWaitingForKey();
       // Another attempt may have been sent since the caller checked.
-      maybeApplied |= inFlight && request.command();
+      maybeApplied |= inFlight && request.isWrite();
       unknown = maybeApplied;
       if (!end()) {
         return;
@@ -538,7 +542,7 @@ final class RouteCall<A extends GroupAnswer> {
           default -> false;
         };
     // A large answer or a long poll may outlast its deadline in a healthy group.
-    if (noAnswer && !forKey && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
+    if (noAnswer && !waitsForKey && !request.largeAnswer() && request.op() != Op.MVCC_WATCH) {
       group.breaker.failed(took);
     } else {
       group.breaker.inconclusive();
@@ -577,7 +581,7 @@ final class RouteCall<A extends GroupAnswer> {
       router.events.finished(request.op(), result, tookNanos);
     } finally {
       if (session != null) {
-        session.end(ownSeq);
+        session.end(sessionSeq);
       }
       group.release(request.bytes());
       answer.complete(result);

@@ -11,8 +11,8 @@ import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
-import dev.flotilla.client.routing.leader.Distance;
 import dev.flotilla.client.routing.leader.LeaderCache;
+import dev.flotilla.client.routing.leader.WanRtt;
 import dev.flotilla.client.routing.request.BytesRequest;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.GroupRequest;
@@ -55,10 +55,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
   final RouterEnvironment.Timer timer;
   final RouterEvents events;
   private final RouterEnvironment.Ticker ticker;
-  private final Distance distance;
+  private final WanRtt wanRtt;
   private final long defaultTimeoutNanos;
   private final TxnService transactions;
-  private final CombinedWrites combined;
+  private final CombinedWrites combinedWrites;
   private volatile Runnable onUnreachable = () -> {};
   private volatile String failureCause = "";
   private volatile LevelSource levels = LevelSource.NONE;
@@ -91,9 +91,9 @@ public final class Router implements KvService, MvccService, LiveLayout {
             nodes,
             (group, members) ->
                 new GroupRoute(
-                    group, members, leaders, nodes, environment, options, this::unreachable));
-    this.distance = new Distance(table::members, nodes);
-    this.combined = new CombinedWrites(this, environment, options);
+                    group, members, leaders, nodes, environment, options, this::reportUnreachable));
+    this.wanRtt = new WanRtt(table::members, nodes);
+    this.combinedWrites = new CombinedWrites(this, environment, options);
     this.transactions =
         coordinator.apply(
             new StepRouter(this, environment.random(), options.maxInFlightPerGroup()));
@@ -139,13 +139,13 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /** Makes linearizable single-key reads try these caches first. */
-  public void readThrough(ReadCaches readCaches) {
+  public void setReadCaches(ReadCaches readCaches) {
     caches = readCaches;
   }
 
   @Override
-  public long distanceNanos() {
-    return distance.nanos(now());
+  public long wanRttNanos() {
+    return wanRtt.nanos(now());
   }
 
   /** Returns the group's leader, or null if it is unknown. */
@@ -156,7 +156,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
   CompletableFuture<KvAnswer> executeAtLeader(KvRequest request, CallOptions call) {
     SlotRequest slotRequest = new SlotRequest(request);
     GroupRoute route = table.route(slotRequest);
-    return request instanceof KvRequest.Probe && route != null && route.kind == GroupKind.MVCC
+    return request instanceof KvRequest.WriteProbe && route != null && route.kind == GroupKind.MVCC
         ? probeKeyspace(route, call)
         : execute(route, slotRequest, call);
   }
@@ -222,8 +222,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   @Override
   public CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer phaseTimer) {
-    return combined.accepts(write) && combinesWrites(CallOptions.DEFAULT)
-        ? combined.add(write, phaseTimer)
+    return combinedWrites.accepts(write) && combinesWrites(CallOptions.DEFAULT)
+        ? combinedWrites.add(write, phaseTimer)
         : KvService.super.executeCombined(write, phaseTimer);
   }
 
@@ -368,7 +368,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
     onUnreachable = action;
   }
 
-  void unreachable() {
+  void reportUnreachable() {
     onUnreachable.run();
   }
 

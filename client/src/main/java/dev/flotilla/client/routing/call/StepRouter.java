@@ -43,7 +43,7 @@ public final class StepRouter {
   }
 
   /** Returns the feature level (the cluster-wide version that enables new formats). */
-  public int level() {
+  public int featureLevel() {
     return router.layout().level();
   }
 
@@ -65,8 +65,8 @@ public final class StepRouter {
   }
 
   /** Returns the round-trip time to the farthest node, or 0 within a data centre. */
-  public long distanceNanos() {
-    return router.distanceNanos();
+  public long wanRttNanos() {
+    return router.wanRttNanos();
   }
 
   public long now() {

@@ -49,7 +49,7 @@ public final class LeaderFinder {
 
   private final int group;
   private final GroupMembership members;
-  private final Distance distance;
+  private final WanRtt wanRtt;
   private final LeaderCache leaders;
   private final NodeConnections nodes;
   private final RouterEnvironment environment;
@@ -68,14 +68,14 @@ public final class LeaderFinder {
   public LeaderFinder(
       int group,
       GroupMembership members,
-      Distance distance,
+      WanRtt wanRtt,
       LeaderCache leaders,
       NodeConnections nodes,
       RouterEnvironment environment,
       Runnable onUnreachable) {
     this.group = group;
     this.members = members;
-    this.distance = distance;
+    this.wanRtt = wanRtt;
     this.leaders = leaders;
     this.nodes = nodes;
     this.environment = environment;
@@ -199,7 +199,7 @@ public final class LeaderFinder {
      */
     private void onLeaderFound() {
       Round current = this;
-      if (distance.nanos(environment.ticker().nanoTime()) > 0) {
+      if (wanRtt.nanos(environment.ticker().nanoTime()) > 0) {
         synchronized (LeaderFinder.this) {
           current = round == null ? this : round;
           failedRounds = 0;
@@ -210,7 +210,7 @@ public final class LeaderFinder {
 
     private void end(boolean found) {
       long roundsInTransit =
-          2 * distance.nanos(environment.ticker().nanoTime()) / ROUND_TIMEOUT_NANOS;
+          2 * wanRtt.nanos(environment.ticker().nanoTime()) / ROUND_TIMEOUT_NANOS;
       boolean unreachable;
       synchronized (LeaderFinder.this) {
         if (round != this) {

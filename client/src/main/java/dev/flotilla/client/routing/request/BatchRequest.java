@@ -47,7 +47,7 @@ public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int by
 
   /** Returns false, because one migrating slot must not delay the writes to all others. */
   @Override
-  public boolean waitsForMove() {
+  public boolean waitsForMigration() {
     return false;
   }
 

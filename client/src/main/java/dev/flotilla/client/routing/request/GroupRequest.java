@@ -19,8 +19,8 @@ public interface GroupRequest<A extends GroupAnswer> {
 
   Op op();
 
-  default boolean command() {
-    return op().command();
+  default boolean isWrite() {
+    return op().isWrite();
   }
 
   /**
@@ -28,10 +28,10 @@ public interface GroupRequest<A extends GroupAnswer> {
    * supplied none.
    */
   default boolean needsSequenceNumber() {
-    return command();
+    return isWrite();
   }
 
-  /** Returns whether the answer may have more than {@link KvRequest#INLINE_BYTES}. */
+  /** Returns whether the answer may have more than {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   boolean largeAnswer();
 
   /** Returns the size of the keys and values, which counts against the in-flight limit. */
@@ -64,7 +64,7 @@ public interface GroupRequest<A extends GroupAnswer> {
    * Returns whether the request waits for a slot migration to end, even if it has certainly had no
    * effect so far.
    */
-  default boolean waitsForMove() {
+  default boolean waitsForMigration() {
     return true;
   }
 
@@ -95,7 +95,7 @@ public interface GroupRequest<A extends GroupAnswer> {
       String message = "the group's answer could not be read";
       return failed(
           KvAnswer.Failed.unanswered(
-              group, reply.getTerm(), KvAnswer.FailureCode.INTERNAL, command(), message));
+              group, reply.getTerm(), KvAnswer.FailureCode.INTERNAL, isWrite(), message));
     }
   }
 

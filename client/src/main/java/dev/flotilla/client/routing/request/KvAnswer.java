@@ -30,7 +30,7 @@ public sealed interface KvAnswer extends GroupAnswer {
       this(group, term, revision, existed, 0);
     }
 
-    public Written(int group, long term, long revision, boolean existed, long number) {
+    public Written(int group, long term, long revision, boolean existed, long counterValue) {
       this(
           group,
           term,
@@ -38,7 +38,7 @@ public sealed interface KvAnswer extends GroupAnswer {
               .setStatus(Status.STATUS_OK)
               .setRevision(revision)
               .setExisted(existed)
-              .setNumber(number)
+              .setNumber(counterValue)
               .build());
     }
 
@@ -57,7 +57,8 @@ public sealed interface KvAnswer extends GroupAnswer {
    *
    * @param revision the revision of the returned value
    */
-  record Returned(int group, long term, long revision, ByteString value) implements KvAnswer {}
+  record WrittenWithValue(int group, long term, long revision, ByteString value)
+      implements KvAnswer {}
 
   /**
    * A write had no effect because the counter would leave its bounds or overflow 64 bits.
@@ -207,19 +208,20 @@ public sealed interface KvAnswer extends GroupAnswer {
       implements KvAnswer {
     /** Creates a page that no slot migration affects. */
     public Keys(int group, long term, List<Key> keys, @Nullable ByteString next) {
-      this(group, term, keys, next, 1, false, 0);
+      this(
+          group, term, keys, next, /* epoch= */ 1, /* frozen= */ false, /* messagesPerDelete= */ 0);
     }
   }
 
   /** The key sizes summed by a {@link KvRequest.Sizes} request. */
-  record Sums(int group, long term, SizeSums sums) implements KvAnswer {}
+  record KeySizes(int group, long term, SizeSums sums) implements KvAnswer {}
 
   /** A group's key counters. {@code epoch} and {@code frozen} are as in {@link Keys}. */
   record KeyCounts(int group, long term, KeyspaceCount count, long epoch, boolean frozen)
       implements KvAnswer {}
 
   /** A page of the Redis hashes that have expired fields to remove. */
-  record DueKeys(int group, long term, DueKeyPage page) implements KvAnswer {}
+  record ExpiredFieldKeys(int group, long term, DueKeyPage page) implements KvAnswer {}
 
   /**
    * A key listed by a scan.
@@ -275,9 +277,9 @@ public sealed interface KvAnswer extends GroupAnswer {
      * effect, whereas a query has none.
      */
     public static Failed unanswered(
-        int group, long term, FailureCode code, boolean command, String message) {
+        int group, long term, FailureCode code, boolean isWrite, String message) {
       return new Failed(
-          group, term, code, command ? OutcomeCode.UNKNOWN : OutcomeCode.NOT_APPLIED, message);
+          group, term, code, isWrite ? OutcomeCode.UNKNOWN : OutcomeCode.NOT_APPLIED, message);
     }
 
     /** Returns whether the request was refused because the leader's disk is full. */

@@ -27,19 +27,19 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface KvRequest {
   /** The value size that every read may request without reserving memory. */
-  int INLINE_BYTES = 16 << 10;
+  int SMALL_RESPONSE_BYTES = 16 << 10;
 
   Op op();
 
   /** Returns the keys for which the caller needs permissions. */
-  List<KeyRangeAccess> uses();
+  List<KeyRangeAccess> keyAccesses();
 
   /** Returns whether the operation may change state. */
-  default boolean command() {
-    return op().command();
+  default boolean isWrite() {
+    return op().isWrite();
   }
 
-  /** Returns whether the answer may have more than {@link #INLINE_BYTES}. */
+  /** Returns whether the answer may have more than {@link #SMALL_RESPONSE_BYTES}. */
   default boolean largeAnswer() {
     return false;
   }
@@ -96,7 +96,7 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyRangeAccess> uses() {
+    public List<KeyRangeAccess> keyAccesses() {
       return operation().keyAccesses(message);
     }
 
@@ -164,13 +164,13 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyRangeAccess> uses() {
+    public List<KeyRangeAccess> keyAccesses() {
       return operation().keyAccesses(message);
     }
 
     @Override
     public boolean largeAnswer() {
-      return maxValueBytes() > INLINE_BYTES;
+      return maxValueBytes() > SMALL_RESPONSE_BYTES;
     }
   }
 
@@ -241,8 +241,8 @@ public sealed interface KvRequest {
      * Creates a transaction or snapshot with the largest size limits, which bypasses the router's
      * queue.
      */
-    public static Txn ordered(List<Command> ops, @Nullable Claim claim) {
-      return new Txn(ops, TxnLimits.MAX_BYTES, true, Mode.ORDERED, claim);
+    public static Txn ordered(List<Command> ops, @Nullable Claim reservation) {
+      return new Txn(ops, TxnLimits.MAX_BYTES, true, Mode.ORDERED, reservation);
     }
 
     /**
@@ -250,24 +250,24 @@ public sealed interface KvRequest {
      * full, a result has fewer parts (sub-records of a key) than requested, or the status
      * VALUE_TOO_LARGE.
      */
-    public static Txn perGroupRead(List<Command> reads, @Nullable Claim claim) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP, claim);
+    public static Txn perGroupRead(List<Command> reads, @Nullable Claim reservation) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP, reservation);
     }
 
     /**
      * Like {@link #perGroupRead}, but the response is {@link KvAnswer.KeyReserved} while another
      * batch's reservation is ahead.
      */
-    public static Txn yieldingPerGroupRead(List<Command> reads, Claim claim) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP_YIELDING, claim);
+    public static Txn yieldingPerGroupRead(List<Command> reads, Claim reservation) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP_YIELDING, reservation);
     }
 
     /**
      * Creates a request that releases a batch's reservations in the groups of these reads. The
      * response has no results.
      */
-    public static Txn releaseReservations(List<Command> reads, Claim claim) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.RELEASE_RESERVATIONS, claim);
+    public static Txn releaseReservations(List<Command> reads, Claim reservation) {
+      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.RELEASE_RESERVATIONS, reservation);
     }
 
     public Txn withMaxValueBytes(int bytes) {
@@ -316,7 +316,7 @@ public sealed interface KvRequest {
       if (!writes()) {
         return maxValueBytes;
       }
-      return outcomeOnly ? TxnLimits.MAX_BYTES : TxnLimits.MAX_KEPT_VALUE_BYTES;
+      return outcomeOnly ? TxnLimits.MAX_BYTES : TxnLimits.MAX_STORED_RESULT_BYTES;
     }
 
     @Override
@@ -325,13 +325,13 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyRangeAccess> uses() {
+    public List<KeyRangeAccess> keyAccesses() {
       return CommandOperation.keyAccessesOfAll(ops);
     }
 
     @Override
     public boolean largeAnswer() {
-      return valueLimit() > INLINE_BYTES
+      return valueLimit() > SMALL_RESPONSE_BYTES
           && ops.stream().anyMatch(op -> CommandOperation.of(op).returnsValue(op));
     }
   }
@@ -340,14 +340,14 @@ public sealed interface KvRequest {
    * Commits an entry that changes no key, which proves that the group accepts writes. Like any
    * entry it advances the group's clock.
    */
-  record Probe(int group) implements KvRequest {
+  record WriteProbe(int group) implements KvRequest {
     @Override
     public Op op() {
       return Op.of(CommandOperation.TICK);
     }
 
     @Override
-    public List<KeyRangeAccess> uses() {
+    public List<KeyRangeAccess> keyAccesses() {
       return List.of();
     }
   }
@@ -420,7 +420,7 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyRangeAccess> uses() {
+    public List<KeyRangeAccess> keyAccesses() {
       // A scan needs the read permission, but not the write permission.
       return List.of(new KeyRangeAccess(range, true, false));
     }
@@ -433,7 +433,7 @@ public sealed interface KvRequest {
 
   /**
    * A request for one step of summing key sizes. It is routed by its first slot, and the response
-   * is {@link KvAnswer.Sums}.
+   * is {@link KvAnswer.KeySizes}.
    */
   record Sizes(SizeStep step) implements KvRequest {
     Query message() {
@@ -446,7 +446,7 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyRangeAccess> uses() {
+    public List<KeyRangeAccess> keyAccesses() {
       return QueryOperation.SIZES.keyAccesses(message());
     }
 
@@ -468,16 +468,16 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyRangeAccess> uses() {
+    public List<KeyRangeAccess> keyAccesses() {
       return QueryOperation.COUNT.keyAccesses(message());
     }
   }
 
   /**
    * Lists one group's Redis hashes that have expired fields to remove. The answer is {@link
-   * KvAnswer.DueKeys}.
+   * KvAnswer.ExpiredFieldKeys}.
    */
-  record DueKeys(int group, ListDueKeys list) implements KvRequest {
+  record ExpiredFieldKeys(int group, ListDueKeys list) implements KvRequest {
     Query message() {
       return Query.newBuilder().setDueKeys(list).build();
     }
@@ -488,7 +488,7 @@ public sealed interface KvRequest {
     }
 
     @Override
-    public List<KeyRangeAccess> uses() {
+    public List<KeyRangeAccess> keyAccesses() {
       return QueryOperation.DUE_KEYS.keyAccesses(message());
     }
   }

@@ -83,7 +83,7 @@ public interface KvService {
    * Returns the round-trip time to the farthest node, or 0 within a data centre. Callers use it to
    * extend waits that affect only performance, never correctness.
    */
-  default long distanceNanos() {
+  default long wanRttNanos() {
     return 0;
   }
 

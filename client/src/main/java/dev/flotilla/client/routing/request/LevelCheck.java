@@ -31,9 +31,9 @@ public final class LevelCheck {
               .mapToInt(op -> CommandOperation.of(op).level(op))
               .reduce(CommandOperation.COMMIT.level(), Math::max);
       case KvRequest.Scan scan -> scan.slots() == null ? Levels.V0_1 : Levels.V0_6;
-      case KvRequest.Probe unused -> Levels.V0_1;
+      case KvRequest.WriteProbe unused -> Levels.V0_1;
       case KvRequest.Count unused -> QueryOperation.COUNT.level();
-      case KvRequest.DueKeys unused -> QueryOperation.DUE_KEYS.level();
+      case KvRequest.ExpiredFieldKeys unused -> QueryOperation.DUE_KEYS.level();
       case KvRequest.Sizes unused -> QueryOperation.SIZES.level();
     };
   }

@@ -36,11 +36,11 @@ public final class Op {
   public static final Op BATCH = of(CommandOperation.BATCH);
 
   private final String text;
-  private final boolean command;
+  private final boolean isWrite;
 
-  private Op(String text, boolean command) {
+  private Op(String text, boolean isWrite) {
     this.text = text;
-    this.command = command;
+    this.isWrite = isWrite;
   }
 
   public static Op of(CommandOperation operation) {
@@ -55,7 +55,7 @@ public final class Op {
    * Returns the operations that users' requests cause, which have metrics. They include the tick,
    * the write without a key that health checks send.
    */
-  public static List<Op> measured() {
+  public static List<Op> withMetrics() {
     List<Op> measured = new ArrayList<>();
     Stream.of(CommandOperation.values())
         .filter(command -> command.isSingleKey() || command == CommandOperation.TICK)
@@ -68,8 +68,8 @@ public final class Op {
   }
 
   /** Returns whether the operation may change state. */
-  boolean command() {
-    return command;
+  boolean isWrite() {
+    return isWrite;
   }
 
   /** Returns the tag value in metrics, and the name in the audit log. */

@@ -17,7 +17,7 @@ public sealed interface RawRequest {
   /**
    * A read-only request.
    *
-   * @param large whether the answer may have more than {@link KvRequest#INLINE_BYTES}
+   * @param large whether the answer may have more than {@link KvRequest#SMALL_RESPONSE_BYTES}
    */
   record Query(int group, ByteString body, Consistency consistency, boolean large)
       implements RawRequest {}

@@ -36,9 +36,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.SingleKey keyRequest -> slots.groupOf(Slots.of(keyRequest.key()));
       case KvRequest.Scan scan ->
           scan.slots() == null ? scan.group() : slots.groupOf(scan.slots().getSlots(0));
-      case KvRequest.Probe probe -> probe.group();
+      case KvRequest.WriteProbe probe -> probe.group();
       case KvRequest.Count count -> count.group();
-      case KvRequest.DueKeys due -> due.group();
+      case KvRequest.ExpiredFieldKeys due -> due.group();
       case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
       case KvRequest.Txn unused -> throw txnUnsupported();
     };
@@ -98,10 +98,10 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               .build()
               .toByteString();
       case KvRequest.Count count -> count.message().toByteString();
-      case KvRequest.DueKeys due -> due.message().toByteString();
+      case KvRequest.ExpiredFieldKeys due -> due.message().toByteString();
       case KvRequest.Sizes sizes -> sizes.message().toByteString();
       // A health probe commits a tick, which only advances the group's clock.
-      case KvRequest.Probe unused ->
+      case KvRequest.WriteProbe unused ->
           encodeWithIdentity(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
       case KvRequest.Txn unused -> throw txnUnsupported();
     };
@@ -112,11 +112,11 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   /** Encodes a command with its client id and sequence number. */
-  static ByteString encodeWithIdentity(Command.Builder command, @Nullable CallerIdentity identity) {
+  static ByteString encodeWithIdentity(Command.Builder isWrite, @Nullable CallerIdentity identity) {
     if (identity == null) {
       throw new IllegalArgumentException("a command without an identity could not be retried");
     }
-    return identity.writeTo(command).build().toByteString();
+    return identity.writeTo(isWrite).build().toByteString();
   }
 
   /**
@@ -126,7 +126,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
    */
   @Override
   public ByteString encodeAfterLock(ByteString sent, Reply reply) {
-    if (command()) {
+    if (isWrite()) {
       return sent;
     }
     try {
@@ -149,7 +149,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   public KvAnswer decode(int group, Reply reply) throws IOException {
     long term = reply.getTerm();
     ByteString bytes = reply.getResult();
-    if (command()) {
+    if (isWrite()) {
       return decodeCommand(group, term, CommandResult.parseFrom(bytes));
     }
     KvAnswer.Found found =
@@ -202,7 +202,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return switch (result.getStatus()) {
       case STATUS_OK ->
           result.hasValue()
-              ? new KvAnswer.Returned(group, term, result.getRevision(), result.getValue())
+              ? new KvAnswer.WrittenWithValue(group, term, result.getRevision(), result.getValue())
               : new KvAnswer.Written(group, term, result);
       case STATUS_CONDITION_FAILED ->
           new KvAnswer.ConditionFailed(group, term, result.getRevision());
@@ -240,7 +240,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
    */
   private static KvAnswer decodeQuery(int group, long term, QueryResult result) {
     if (result.hasDueKeys()) {
-      return new KvAnswer.DueKeys(group, term, result.getDueKeys());
+      return new KvAnswer.ExpiredFieldKeys(group, term, result.getDueKeys());
     }
     if (result.hasCount()) {
       return new KvAnswer.KeyCounts(
@@ -250,7 +250,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_OK ->
           // decode() has already handled a successful single-key read.
           result.hasSizes()
-              ? new KvAnswer.Sums(group, term, result.getSizes())
+              ? new KvAnswer.KeySizes(group, term, result.getSizes())
               : decodeKeys(group, term, result);
       case STATUS_SLOT_MOVING -> lockedOrMoving(group, term, result.hasLocked());
       case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
@@ -322,9 +322,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
         message.isEmpty() ? "the group refused the request as invalid" : message);
   }
 
-  private static KvAnswer unknownStatus(int group, long term, boolean command) {
+  private static KvAnswer unknownStatus(int group, long term, boolean isWrite) {
     return Failed.unanswered(
-        group, term, FailureCode.INTERNAL, command, "the group's answer has an unknown status");
+        group, term, FailureCode.INTERNAL, isWrite, "the group's answer has an unknown status");
   }
 
   @Override

@@ -69,7 +69,7 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
 
   @Override
   public GroupAnswer decode(int group, Reply reply) throws IOException {
-    if (command()) {
+    if (isWrite()) {
       CommandResult result = CommandResult.parseFrom(reply.getResult());
       return new StepAnswer(group, reply.getTerm(), result, List.of(), false);
     }

@@ -66,11 +66,11 @@ public final class ValueReader {
    */
   public CompletableFuture<KvAnswer> transact(
       KvRequest.Txn txn, CallOptions options, MemoryQuota quota) {
-    if (txn.maxValueBytes() <= KvRequest.INLINE_BYTES) {
+    if (txn.maxValueBytes() <= KvRequest.SMALL_RESPONSE_BYTES) {
       return service.execute(txn, options);
     }
     long startNanos = ticker.nanoTime();
-    KvRequest.Txn small = txn.withMaxValueBytes(KvRequest.INLINE_BYTES);
+    KvRequest.Txn small = txn.withMaxValueBytes(KvRequest.SMALL_RESPONSE_BYTES);
     return service
         .execute(small, options)
         .thenCompose(answer -> {

@@ -165,7 +165,13 @@ public final class MergingScan implements PagedScan {
      */
     private KvAnswer pageEndingBefore(@Nullable ByteString next) {
       return new KvAnswer.Keys(
-          0, 0, keys, next == null ? null : shortenCursor(next), 1, false, messagesPerDelete);
+          /* group= */ 0,
+          /* term= */ 0,
+          keys,
+          next == null ? null : shortenCursor(next),
+          /* epoch= */ 1,
+          /* frozen= */ false,
+          messagesPerDelete);
     }
 
     /**

@@ -131,7 +131,7 @@ public final class RangeDelete {
   }
 
   /** Takes a full step, and meanwhile lists the keys of the following one. */
-  public CompletableFuture<Progress> next(Progress before, CallOptions options) {
+  public CompletableFuture<Progress> stepAndPrefetch(Progress before, CallOptions options) {
     return step(before, MAX_STEP_KEYS, options, true);
   }
 

@@ -17,7 +17,7 @@ final class CachedCallTest extends RouterScene {
   private CompletableFuture<KvAnswer> read(KvRequest.Consistency consistency) {
     warmUp(1, 1);
     router.learnLevel(Levels.V0_5);
-    router.readThrough(unused -> tries++); // a cache that never answers
+    router.setReadCaches(unused -> tries++); // a cache that never answers
     return router.execute(
         KvRequest.Read.ofValue(bytes("k"), 100, consistency), CallOptions.DEFAULT);
   }

@@ -171,7 +171,7 @@ final class LayoutChangeTest extends RouterScene {
   void aRequestForARemovedGroupItselfEnds() {
     List.of(1, 2, 3).forEach(nodes::down);
     CompletableFuture<KvAnswer> answer =
-        router.execute(new KvRequest.Probe(GROUP), CallOptions.DEFAULT);
+        router.execute(new KvRequest.WriteProbe(GROUP), CallOptions.DEFAULT);
     router.learn(layout(6, LATER, LATER));
     time.pass(Duration.ofMillis(200));
     assertThat(failed(answer).code()).isEqualTo(FailureCode.UNAVAILABLE);

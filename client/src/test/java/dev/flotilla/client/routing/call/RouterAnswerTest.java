@@ -129,7 +129,8 @@ final class RouterAnswerTest extends RouterScene {
     nodes.frozen(1);
     CompletableFuture<KvAnswer> answer =
         router.execute(
-            KvRequest.Read.ofValue(bytes("k"), KvRequest.INLINE_BYTES, Consistency.LINEARIZABLE),
+            KvRequest.Read.ofValue(
+                bytes("k"), KvRequest.SMALL_RESPONSE_BYTES, Consistency.LINEARIZABLE),
             CallOptions.DEFAULT);
     time.pass(Duration.ofMillis(5_001));
     assertThat(failed(answer).code()).isEqualTo(FailureCode.TIMEOUT);

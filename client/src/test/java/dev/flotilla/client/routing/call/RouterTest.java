@@ -274,7 +274,7 @@ final class RouterTest extends RouterScene {
     nodes.down(2);
     CompletableFuture<KvAnswer> answer =
         router.execute(
-            KvRequest.Read.ofValue(bytes("k"), KvRequest.INLINE_BYTES, Consistency.STALE),
+            KvRequest.Read.ofValue(bytes("k"), KvRequest.SMALL_RESPONSE_BYTES, Consistency.STALE),
             CallOptions.DEFAULT);
     time.pass(Duration.ofMillis(100));
     assertThat(answer.join()).isInstanceOf(KvAnswer.Absent.class);

@@ -31,7 +31,7 @@ final class KvRequestTest {
 
   @Test
   void metricsKeepTheirTagValues() {
-    assertThat(Op.measured())
+    assertThat(Op.withMetrics())
         .map(Op::text)
         .containsExactlyInAnyOrder(
             "put",

@@ -60,9 +60,9 @@ record FastPathHeaders(
       long nanos = CallTimeouts.parseNanos(timeout);
       Deadline deadline = nanos > 0 ? Deadline.after(nanos, TimeUnit.NANOSECONDS) : null;
       String token = token(headers);
-      boolean awaitsKeys =
-          token != null && !access.rules().isOpen() && access.awaitKeys(token) != null;
-      if (awaitsKeys || (timeout != null && deadline == null)) {
+      boolean awaitsJwtKeys =
+          token != null && !access.rules().isAuthDisabled() && access.awaitJwtKeys(token) != null;
+      if (awaitsJwtKeys || (timeout != null && deadline == null)) {
         return null;
       }
       return new FastPathHeaders(

@@ -53,7 +53,7 @@ final class JsonGateway {
         for (String prefix : JsonPaths.PREFIXES) {
           routes.add(
               Route.data("POST", prefix + path.getKey(), MAX_BODY_BYTES, handler)
-                  .withLevel(MethodPrivileges.of(path.getValue()))
+                  .withPrivilege(MethodPrivileges.of(path.getValue()))
                   .withErrors(JsonErrors::of));
         }
       }

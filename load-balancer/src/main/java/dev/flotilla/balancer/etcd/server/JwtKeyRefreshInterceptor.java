@@ -29,10 +29,10 @@ record JwtKeyRefreshInterceptor(AccessControl access, Network network)
   public <Q, A> Listener<Q> interceptCall(
       ServerCall<Q, A> call, Metadata headers, ServerCallHandler<Q, A> next) {
     String token =
-        access.rules().isOpen()
+        access.rules().isAuthDisabled()
             ? null
             : headers.get(headers.containsKey(TOKEN) ? TOKEN : AUTHORIZATION);
-    CompletableFuture<Void> keys = token == null ? null : access.awaitKeys(token);
+    CompletableFuture<Void> keys = token == null ? null : access.awaitJwtKeys(token);
     if (keys == null) {
       return next.startCall(call, headers);
     }

@@ -99,7 +99,7 @@ final class ProtocolDetector extends ByteToMessageDecoder {
       pipeline.removeLast(); // gRPC's write buffer for the negotiation
       http.adopt(context.channel());
       pipeline.remove(this); // forwards the buffered bytes
-    } else if (TlsDetector.isPlainText(context.channel())) {
+    } else if (TlsDetector.isPlainTextOnTlsPort(context.channel())) {
       context.close();
     } else if (count == PREFACE.readableBytes()) {
       pipeline.addAfter(context.name(), null, grpcNegotiation);

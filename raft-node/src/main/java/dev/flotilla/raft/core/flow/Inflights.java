@@ -6,7 +6,7 @@ import java.util.ArrayDeque;
  * The sliding window of appends sent to one follower and not yet acknowledged. Their number and
  * bytes are limited, so that a slow follower is not overloaded (Raft thesis §10.2.2). A distant
  * follower (one in another data centre) may have more appends in flight, since each takes longer,
- * but only as many bytes as its congestion window ({@link DistantWindow}) allows.
+ * but only as many bytes as its congestion window ({@link WanCongestionWindow}) allows.
  *
  * <p>Each append records the heartbeat round that was current when it was sent. Messages between
  * two nodes keep their order, and a follower replies in order. So when a <em>later</em> round is
@@ -31,7 +31,7 @@ public final class Inflights {
   private final int maxAppends;
   private final long maxBytes;
   private final ArrayDeque<Sent> appends = new ArrayDeque<>();
-  private final DistantWindow distantWindow = new DistantWindow();
+  private final WanCongestionWindow distantWindow = new WanCongestionWindow();
   private long bytes;
   private long rttNanos;
 
@@ -45,12 +45,12 @@ public final class Inflights {
     rttNanos = roundTripNanos;
   }
 
-  public boolean isDistant() {
+  public boolean isCrossDataCentre() {
     return rttNanos > 0;
   }
 
   public boolean isFull() {
-    long limit = isDistant() ? DISTANT_APPENDS_FACTOR * maxAppends : maxAppends;
+    long limit = isCrossDataCentre() ? DISTANT_APPENDS_FACTOR * maxAppends : maxAppends;
     return appends.size() >= limit || bytes >= maxBytes || availableBytes() <= 0;
   }
 
@@ -59,7 +59,7 @@ public final class Inflights {
    * exceed this limit.
    */
   public long availableBytes() {
-    return isDistant() ? distantWindow.bytes() - bytes : Long.MAX_VALUE;
+    return isCrossDataCentre() ? distantWindow.bytes() - bytes : Long.MAX_VALUE;
   }
 
   public int count() {
@@ -79,7 +79,7 @@ public final class Inflights {
     while (!appends.isEmpty() && appends.getFirst().lastIndex <= matchIndex) {
       Sent sent = appends.removeFirst();
       bytes -= sent.bytes;
-      if (isDistant()) {
+      if (isCrossDataCentre()) {
         distantWindow.onAck(sent.inflightBytes, nowNanos - sent.atNanos, rttNanos);
       }
     }

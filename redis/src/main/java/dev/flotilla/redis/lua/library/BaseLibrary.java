@@ -54,7 +54,7 @@ final class BaseLibrary {
   /** Returns the result of {@code tostring} for a value without a {@code __tostring} metamethod. */
   static String rawToString(LuaMachine machine, Object value) {
     String text = machine.toText(value);
-    return text != null ? text : value == NIL ? "nil" : machine.chargeString(value.toString());
+    return text != null ? text : value == NIL ? "nil" : machine.chargeForString(value.toString());
   }
 
   private static Object next(LuaArguments arguments) {
@@ -206,7 +206,9 @@ final class BaseLibrary {
   }
 
   private static Object rawEqual(LuaArguments arguments) {
-    arguments.budget().chargeScan(arguments.required(1) instanceof String text ? text.length() : 0);
+    arguments
+        .budget()
+        .chargeBytesScanned(arguments.required(1) instanceof String text ? text.length() : 0);
     return LuaValues.rawEquals(arguments.required(1), arguments.required(2));
   }
 
@@ -238,7 +240,7 @@ final class BaseLibrary {
     LuaMachine machine = arguments.machine();
     // No Lua value references the buffer, so a measurement of the script's live memory would miss
     // it.
-    return machine.withMeasurementPaused(() -> {
+    return machine.withMemoryMeasurementPaused(() -> {
       LuaBuffer source = new LuaBuffer(machine.budget());
       while (true) {
         Object results = machine.tryCall(reader);
@@ -263,7 +265,7 @@ final class BaseLibrary {
       LuaCode code = LuaCompiler.compile(source, name, arguments.budget());
       return LuaClosure.of(arguments.budget(), code, arguments.machine().globals());
     } catch (LuaError e) {
-      return new Object[] {NIL, arguments.machine().chargeString((String) e.value())};
+      return new Object[] {NIL, arguments.machine().chargeForString((String) e.value())};
     }
   }
 

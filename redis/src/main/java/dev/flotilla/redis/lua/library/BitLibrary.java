@@ -55,6 +55,6 @@ final class BitLibrary {
     HexFormat format = width < 0 ? HexFormat.of().withUpperCase() : HexFormat.of();
     return arguments
         .machine()
-        .chargeString(format.toHexDigits(value, (int) Math.min(8, Math.abs(width))));
+        .chargeForString(format.toHexDigits(value, (int) Math.min(8, Math.abs(width))));
   }
 }

@@ -95,7 +95,7 @@ final class JsonDecoder {
       return value;
     }
     int depth = openTables.size() + 1;
-    if (depth > Math.min(settings.decodeDepth, JsonSettings.MAX_DEPTH)) {
+    if (depth > Math.min(settings.maxDecodeDepth, JsonSettings.MAX_DEPTH)) {
       throw arguments.error(
           "Found too many nested data structures (" + depth + ") at character " + position);
     }
@@ -175,7 +175,7 @@ final class JsonDecoder {
       return token(Kind.NULL, 4, ScriptRun.JSON_NULL);
     }
     boolean numeric = peek(0) == '-' || Character.isDigit(peek(0));
-    boolean lenient = settings.decodeInvalid == JsonSettings.ON;
+    boolean lenient = settings.decodeInvalidNumbers == JsonSettings.ON;
     if (!numeric && !(lenient && isNonStandardNumber())) {
       return error("invalid token");
     }
@@ -225,7 +225,7 @@ final class JsonDecoder {
         Kind.STRING,
         1,
         unescaped == null
-            ? arguments.machine().chargeString(text.substring(copied, position))
+            ? arguments.machine().chargeForString(text.substring(copied, position))
             : unescaped.add(text, copied, position).finish());
   }
 

@@ -80,7 +80,7 @@ final class JsonEncoder {
 
   private void beginTable(LuaTable table) {
     int depth = openTables.size() + 1;
-    if (depth > Math.min(settings.encodeDepth, JsonSettings.MAX_DEPTH)) {
+    if (depth > Math.min(settings.maxEncodeDepth, JsonSettings.MAX_DEPTH)) {
       throw arguments.error("Cannot serialise, excessive nesting (" + depth + ")");
     }
     int length = arrayLength(table);
@@ -133,19 +133,19 @@ final class JsonEncoder {
     }
     if (settings.sparseRatio == 0
         || largest <= items * settings.sparseRatio
-        || largest <= settings.sparseSafe) {
+        || largest <= settings.sparseSafeLength) {
       return largest;
     }
-    if (settings.sparseConvert == JsonSettings.OFF) {
+    if (settings.encodeSparseAsObject == JsonSettings.OFF) {
       throw serializationError(table, "excessively sparse array");
     }
     return 0;
   }
 
   private void writeNumber(Double number) {
-    if (!Double.isFinite(number) && settings.encodeInvalid == JsonSettings.OFF) {
+    if (!Double.isFinite(number) && settings.encodeInvalidNumbers == JsonSettings.OFF) {
       throw serializationError(number, "must not be NaN or Inf");
-    } else if (!Double.isFinite(number) && settings.encodeInvalid != JsonSettings.ON) {
+    } else if (!Double.isFinite(number) && settings.encodeInvalidNumbers != JsonSettings.ON) {
       out.add("null");
     } else {
       out.add(

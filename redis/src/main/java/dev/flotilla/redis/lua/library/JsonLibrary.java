@@ -29,14 +29,14 @@ final class JsonLibrary {
             a -> {
               JsonSettings s = settings.apply(requireAtMost(a, 1));
               return (double)
-                  (s.encodeDepth = integerOption(a, 1, s.encodeDepth, 1, Integer.MAX_VALUE));
+                  (s.maxEncodeDepth = integerOption(a, 1, s.maxEncodeDepth, 1, Integer.MAX_VALUE));
             })
         .function(
             "decode_max_depth",
             a -> {
               JsonSettings s = settings.apply(requireAtMost(a, 1));
               return (double)
-                  (s.decodeDepth = integerOption(a, 1, s.decodeDepth, 1, Integer.MAX_VALUE));
+                  (s.maxDecodeDepth = integerOption(a, 1, s.maxDecodeDepth, 1, Integer.MAX_VALUE));
             })
         .function(
             "encode_number_precision",
@@ -55,13 +55,13 @@ final class JsonLibrary {
             "encode_invalid_numbers",
             a -> {
               JsonSettings s = settings.apply(requireAtMost(a, 1));
-              return optionToLua(s.encodeInvalid = enumOption(a, s.encodeInvalid, 3));
+              return optionToLua(s.encodeInvalidNumbers = enumOption(a, s.encodeInvalidNumbers, 3));
             })
         .function(
             "decode_invalid_numbers",
             a -> {
               JsonSettings s = settings.apply(requireAtMost(a, 1));
-              return optionToLua(s.decodeInvalid = enumOption(a, s.decodeInvalid, 2));
+              return optionToLua(s.decodeInvalidNumbers = enumOption(a, s.decodeInvalidNumbers, 2));
             })
         .function(
             "new",
@@ -76,11 +76,11 @@ final class JsonLibrary {
   }
 
   private static Object configureSparseArrays(LuaArguments arguments, JsonSettings s) {
-    s.sparseConvert = enumOption(requireAtMost(arguments, 3), s.sparseConvert, 2);
+    s.encodeSparseAsObject = enumOption(requireAtMost(arguments, 3), s.encodeSparseAsObject, 2);
     s.sparseRatio = integerOption(arguments, 2, s.sparseRatio, 0, Integer.MAX_VALUE);
-    s.sparseSafe = integerOption(arguments, 3, s.sparseSafe, 0, Integer.MAX_VALUE);
+    s.sparseSafeLength = integerOption(arguments, 3, s.sparseSafeLength, 0, Integer.MAX_VALUE);
     return new Object[] {
-      optionToLua(s.sparseConvert), (double) s.sparseRatio, (double) s.sparseSafe
+      optionToLua(s.encodeSparseAsObject), (double) s.sparseRatio, (double) s.sparseSafeLength
     };
   }
 

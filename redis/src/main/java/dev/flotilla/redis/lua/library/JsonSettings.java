@@ -21,17 +21,17 @@ final class JsonSettings {
   static final int OFF = 0;
   static final int ON = 1;
 
-  int sparseConvert = OFF;
+  int encodeSparseAsObject = OFF;
 
   /**
-   * An array is excessively sparse if its largest index exceeds both {@link #sparseSafe} and this
-   * multiple of its item count. A ratio of 0 disables the check.
+   * An array is excessively sparse if its largest index exceeds both {@link #sparseSafeLength} and
+   * this multiple of its item count. A ratio of 0 disables the check.
    */
   int sparseRatio = 2;
 
-  int sparseSafe = 10;
-  int encodeDepth = MAX_DEPTH;
-  int decodeDepth = MAX_DEPTH;
+  int sparseSafeLength = 10;
+  int maxEncodeDepth = MAX_DEPTH;
+  int maxDecodeDepth = MAX_DEPTH;
   int precision = LuaNumbers.DIGITS;
 
   /**
@@ -41,7 +41,7 @@ final class JsonSettings {
   int keepBuffer = ON;
 
   /** Whether NaN and infinities are rejected ("off"), printed ("on") or encoded as null. */
-  int encodeInvalid = OFF;
+  int encodeInvalidNumbers = OFF;
 
-  int decodeInvalid = ON;
+  int decodeInvalidNumbers = ON;
 }

@@ -9,9 +9,10 @@ import java.util.List;
  * The {@link ScriptHost} used while a Redis function library is loaded. The library only registers
  * its functions at that time, and cannot call commands.
  *
- * @param mustBeBrief whether the library is loaded on a thread that is reserved for short work
+ * @param isOnShortTaskThread whether the library is loaded on a thread that is reserved for short
+ *     work
  */
-record LoadingHost(boolean mustBeBrief, RedisRelease release) implements ScriptHost {
+record LoadingHost(boolean isOnShortTaskThread, RedisRelease redisRelease) implements ScriptHost {
   @Override
   public Reply call(List<ByteString> command) {
     throw new IllegalStateException("a library has called a command while it was loaded");
@@ -29,7 +30,7 @@ record LoadingHost(boolean mustBeBrief, RedisRelease release) implements ScriptH
   }
 
   @Override
-  public long seed() {
+  public long randomSeed() {
     return 0;
   }
 

@@ -35,7 +35,7 @@ final class LuaPattern {
     this.machine = machine;
     this.budget = machine.budget();
     this.text = text;
-    budget.chargeScan(pattern.length());
+    budget.chargeBytesScanned(pattern.length());
     this.pattern = ScriptText.truncateAtNul(pattern);
     this.anchored = mayAnchor && pattern.startsWith("^");
   }
@@ -64,7 +64,7 @@ final class LuaPattern {
   }
 
   String wholeMatch() {
-    return machine.chargeString(text.substring(start, end));
+    return machine.chargeForString(text.substring(start, end));
   }
 
   Object[] captures(boolean defaultToWholeMatch) {
@@ -91,72 +91,77 @@ final class LuaPattern {
     if (to == OPEN) {
       throw error("unfinished capture");
     }
-    return to == POSITION ? (Object) (from + 1.0) : machine.chargeString(text.substring(from, to));
+    return to == POSITION
+        ? (Object) (from + 1.0)
+        : machine.chargeForString(text.substring(from, to));
   }
 
   /**
-   * Matches the text from offset {@code at} against the pattern from offset {@code item}. Returns
-   * the end of the match, or {@code FAILED}.
+   * Matches the text from offset {@code at} against the pattern from offset {@code patternIndex}.
+   * Returns the end of the match, or {@code FAILED}.
    */
-  private int match(int at, int item) {
+  private int match(int at, int patternIndex) {
     if (++depth > MAX_DEPTH) {
       throw new ScriptLimitException(MAX_DEPTH + " repetitions and captures in a pattern");
     }
-    int result = matchRest(at, item);
+    int result = matchRest(at, patternIndex);
     depth--;
     return result;
   }
 
   private int matchRest(int from, int first) {
     int at = from;
-    int item = first;
-    while (at != FAILED && item < pattern.length()) {
+    int patternIndex = first;
+    while (at != FAILED && patternIndex < pattern.length()) {
       budget.chargeSteps(1);
-      char c = pattern.charAt(item);
-      char next = patternAt(item + 1);
+      char c = pattern.charAt(patternIndex);
+      char next = patternAt(patternIndex + 1);
       if (c == '(') {
-        return next == ')' ? openCapture(at, item + 2, POSITION) : openCapture(at, item + 1, OPEN);
+        return next == ')'
+            ? openCapture(at, patternIndex + 2, POSITION)
+            : openCapture(at, patternIndex + 1, OPEN);
       } else if (c == ')') {
-        return closeCapture(at, item + 1);
+        return closeCapture(at, patternIndex + 1);
       } else if (c == '$' && next == 0) {
         return at == text.length() ? at : FAILED;
       } else if (c == '%' && next == 'b') {
-        at = matchBalanced(at, item + 2);
-        item += 4;
+        at = matchBalanced(at, patternIndex + 2);
+        patternIndex += 4;
       } else if (c == '%' && next == 'f') {
-        int after = frontierEnd(item + 2);
+        int after = frontierEnd(patternIndex + 2);
         boolean crosses =
-            !accepts(textAt(at - 1), item + 2, after) && accepts(textAt(at), item + 2, after);
+            !accepts(textAt(at - 1), patternIndex + 2, after)
+                && accepts(textAt(at), patternIndex + 2, after);
         at = crosses ? at : FAILED;
-        item = after;
+        patternIndex = after;
       } else if (c == '%' && next >= '0' && next <= '9') {
         at = matchBackReference(at, next - '1');
-        item += 2;
+        patternIndex += 2;
       } else {
-        int after = itemEnd(item);
+        int after = itemEnd(patternIndex);
         char quantifier = patternAt(after);
         if (quantifier == '*' || quantifier == '+') {
-          return matchGreedy(at, item, after, quantifier == '+' ? 1 : 0);
+          return matchGreedy(at, patternIndex, after, quantifier == '+' ? 1 : 0);
         } else if (quantifier == '-') {
-          return matchLazy(at, item, after);
+          return matchLazy(at, patternIndex, after);
         } else if (quantifier == '?') {
-          int result = acceptsAt(at, item, after) ? match(at + 1, after + 1) : FAILED;
+          int result = acceptsAt(at, patternIndex, after) ? match(at + 1, after + 1) : FAILED;
           if (result != FAILED) {
             return result;
           }
-          item = after + 1;
+          patternIndex = after + 1;
         } else {
-          at = acceptsAt(at, item, after) ? at + 1 : FAILED;
-          item = after;
+          at = acceptsAt(at, patternIndex, after) ? at + 1 : FAILED;
+          patternIndex = after;
         }
       }
     }
     return at;
   }
 
-  private int matchGreedy(int at, int item, int after, int minCount) {
+  private int matchGreedy(int at, int patternIndex, int after, int minCount) {
     int count = 0;
-    while (acceptsAt(at + count, item, after)) {
+    while (acceptsAt(at + count, patternIndex, after)) {
       count++;
     }
     budget.chargeSteps(count / 2);
@@ -169,16 +174,16 @@ final class LuaPattern {
     return FAILED;
   }
 
-  private int matchLazy(int from, int item, int after) {
+  private int matchLazy(int from, int patternIndex, int after) {
     for (int at = from; ; at++) {
       int result = match(at, after + 1);
-      if (result != FAILED || !acceptsAt(at, item, after)) {
+      if (result != FAILED || !acceptsAt(at, patternIndex, after)) {
         return result;
       }
     }
   }
 
-  private int openCapture(int at, int item, int kind) {
+  private int openCapture(int at, int patternIndex, int kind) {
     if (captures == MAX_CAPTURES) {
       throw error("too many captures");
     }
@@ -187,12 +192,12 @@ final class LuaPattern {
     }
     captureBounds[2 * captures] = at;
     captureBounds[2 * captures++ + 1] = kind;
-    int result = match(at, item);
+    int result = match(at, patternIndex);
     captures -= result == FAILED ? 1 : 0;
     return result;
   }
 
-  private int closeCapture(int at, int item) {
+  private int closeCapture(int at, int patternIndex) {
     int slot = 2 * captures - 1;
     while (slot > 0 && captureBounds[slot] != OPEN) {
       slot -= 2;
@@ -201,7 +206,7 @@ final class LuaPattern {
       throw error("invalid pattern capture");
     }
     captureBounds[slot] = at;
-    int result = match(at, item);
+    int result = match(at, patternIndex);
     if (result == FAILED) {
       captureBounds[slot] = OPEN;
     }
@@ -213,75 +218,78 @@ final class LuaPattern {
       throw error("invalid capture index");
     }
     int length = captureBounds[2 * index + 1] - captureBounds[2 * index];
-    budget.chargeScan(Math.max(0, length));
+    budget.chargeBytesScanned(Math.max(0, length));
     return length >= 0 && text.regionMatches(at, text, captureBounds[2 * index], length)
         ? at + length
         : FAILED;
   }
 
-  private int matchBalanced(int from, int item) {
-    if (item + 1 >= pattern.length()) {
+  private int matchBalanced(int from, int patternIndex) {
+    if (patternIndex + 1 >= pattern.length()) {
       throw error("unbalanced pattern");
     }
-    if (textAt(from) != pattern.charAt(item)) {
+    if (textAt(from) != pattern.charAt(patternIndex)) {
       return FAILED;
     }
     int open = 1;
     for (int at = from + 1; at < text.length(); at++) {
       budget.chargeSteps(at & 1);
-      if (text.charAt(at) == pattern.charAt(item + 1)) {
+      if (text.charAt(at) == pattern.charAt(patternIndex + 1)) {
         if (--open == 0) {
           return at + 1;
         }
-      } else if (text.charAt(at) == pattern.charAt(item)) {
+      } else if (text.charAt(at) == pattern.charAt(patternIndex)) {
         open++;
       }
     }
     return FAILED;
   }
 
-  private int frontierEnd(int item) {
-    if (patternAt(item) != '[') {
+  private int frontierEnd(int patternIndex) {
+    if (patternAt(patternIndex) != '[') {
       throw error("missing '[' after '%f' in pattern");
     }
-    return itemEnd(item);
+    return itemEnd(patternIndex);
   }
 
-  /** Returns the end of the character, class or set that starts at pattern offset {@code item}. */
-  private int itemEnd(int item) {
-    if (pattern.charAt(item) == '%') {
-      if (item + 1 == pattern.length()) {
+  /**
+   * Returns the end of the character, class or set that starts at pattern offset {@code
+   * patternIndex}.
+   */
+  private int itemEnd(int patternIndex) {
+    if (pattern.charAt(patternIndex) == '%') {
+      if (patternIndex + 1 == pattern.length()) {
         throw error("malformed pattern (ends with '%')");
       }
-      return item + 2;
+      return patternIndex + 2;
     }
-    if (pattern.charAt(item) != '[') {
-      return item + 1;
+    if (pattern.charAt(patternIndex) != '[') {
+      return patternIndex + 1;
     }
-    int at = patternAt(item + 1) == '^' ? item + 2 : item + 1;
+    int at = patternAt(patternIndex + 1) == '^' ? patternIndex + 2 : patternIndex + 1;
     do {
       at += patternAt(at) == '%' ? 2 : 1;
     } while (at < pattern.length() && pattern.charAt(at) != ']');
-    budget.chargeSteps((at - item) / 8);
+    budget.chargeSteps((at - patternIndex) / 8);
     if (at >= pattern.length()) {
       throw error("malformed pattern (missing ']')");
     }
     return at + 1;
   }
 
-  private boolean acceptsAt(int at, int item, int after) {
-    return at < text.length() && accepts(text.charAt(at), item, after);
+  private boolean acceptsAt(int at, int patternIndex, int after) {
+    return at < text.length() && accepts(text.charAt(at), patternIndex, after);
   }
 
-  private boolean accepts(char c, int item, int after) {
-    return switch (pattern.charAt(item)) {
+  private boolean accepts(char c, int patternIndex, int after) {
+    return switch (pattern.charAt(patternIndex)) {
       case '.' -> true;
-      case '%' -> inClass(c, pattern.charAt(item + 1));
+      case '%' -> inClass(c, pattern.charAt(patternIndex + 1));
       case '[' ->
-          pattern.charAt(item + 1) == '^'
-              ? !inSet(c, item + 2, after - 1)
-              : inSet(c, item + 1, after - 1);
-      default -> pattern.charAt(item) == c;
+          pattern.charAt(patternIndex + 1) == '^'
+              ? !inSet(c, patternIndex + 2, after - 1)
+              : inSet(c, patternIndex + 1, after - 1);
+      default -> pattern.charAt(patternIndex) == c;
     };
   }
 

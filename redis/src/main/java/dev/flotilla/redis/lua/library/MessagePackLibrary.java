@@ -227,7 +227,7 @@ final class MessagePackLibrary {
 
     private String string(long length) {
       int from = take(length);
-      return arguments.machine().chargeString(data.substring(from, position));
+      return arguments.machine().chargeForString(data.substring(from, position));
     }
 
     private long integer(int size) {

@@ -96,7 +96,7 @@ final class RedisLibrary {
                 throw error(
                     arguments, "Lua redis lib command arguments must be strings or integers");
           };
-      command.add(ScriptText.bytes(arguments.machine().chargeString(text)));
+      command.add(ScriptText.bytes(arguments.machine().chargeForString(text)));
     }
     return command;
   }
@@ -122,7 +122,7 @@ final class RedisLibrary {
     String text = arguments.machine().toText(arguments.get(1));
     ByteString bytes = text == null ? ByteString.EMPTY : ScriptText.bytes(text);
     arguments.budget().chargeSteps(40 + bytes.size() / 4);
-    return arguments.machine().chargeString(ScriptText.sha1(bytes));
+    return arguments.machine().chargeForString(ScriptText.sha1(bytes));
   }
 
   /**

@@ -120,7 +120,7 @@ final class ReplyConversion {
       return Reply.error("ERR reached lua stack limit");
     }
     return switch (value) {
-      case String text -> new Reply.Bulk(ScriptText.bytes(run.chargeString(text)));
+      case String text -> new Reply.Bulk(ScriptText.bytes(run.chargeForString(text)));
       case Double number -> Reply.integer(LuaNumbers.truncate(number));
       case Boolean flag when run.protocol == RespVersion.RESP3 -> new Reply.Bool(flag);
       case Boolean flag -> flag ? Reply.ONE : Reply.NULL;
@@ -131,22 +131,23 @@ final class ReplyConversion {
 
   private static Reply tableToReply(ScriptRun run, LuaTable table, int depth) {
     if (table.get("err") instanceof String text) {
-      return ScriptText.failure(run.chargeString(text));
+      return ScriptText.failure(run.chargeForString(text));
     }
     if (table.get("ok") instanceof String text) {
       return new Reply.Status(
-          ScriptText.toSingleLine(ScriptText.truncateAtNul(run.chargeString(text))));
+          ScriptText.toSingleLine(ScriptText.truncateAtNul(run.chargeForString(text))));
     }
     if (table.get("double") instanceof Double number) {
       return Reply.real(number);
     }
     if (table.get("big_number") instanceof String digits) {
-      return new Reply.BigNumber(ScriptText.toSingleLine(run.chargeString(digits)));
+      return new Reply.BigNumber(ScriptText.toSingleLine(run.chargeForString(digits)));
     }
     if (table.get("verbatim_string") instanceof LuaTable content
         && content.get("format") instanceof String format
         && content.get("string") instanceof String text) {
-      return new Reply.Verbatim(normalizeFormat(format), ScriptText.bytes(run.chargeString(text)));
+      return new Reply.Verbatim(
+          normalizeFormat(format), ScriptText.bytes(run.chargeForString(text)));
     }
     if (table.get("map") instanceof LuaTable map) {
       return Reply.map(entries(run, map, true, depth));

@@ -23,7 +23,7 @@ public interface ScriptHost {
   long commandSteps();
 
   /** Returns the seed for {@code math.random}, which is the same each time the call is rerun. */
-  long seed();
+  long randomSeed();
 
   /**
    * Returns whether the run has accessed a key that is not loaded. Its result will then be
@@ -35,10 +35,10 @@ public interface ScriptHost {
    * Returns whether the run must finish quickly, because it shares its thread with other short
    * work.
    */
-  boolean mustBeBrief();
+  boolean isOnShortTaskThread();
 
   /** Returns the Redis release that {@code redis.REDIS_VERSION} reports. */
-  RedisRelease release();
+  RedisRelease redisRelease();
 
   /**
    * Returns the memory limits of the job (the command or MULTI) that runs the script. A job that

@@ -47,7 +47,7 @@ public final class ScriptRun extends LuaMachine {
    * The step limit on a thread for short work. The limit amounts to a few milliseconds, and to at
    * most 16 MiB of memory, because every 64 allocated bytes cost a step.
    */
-  private static final long BRIEF_RUN_STEPS = 250_000;
+  private static final long SHORT_TASK_STEPS = 250_000;
 
   /**
    * The total size of the arguments that are copied to Lua strings eagerly. Further arguments are
@@ -126,8 +126,8 @@ public final class ScriptRun extends LuaMachine {
       LuaCode code, String sha, List<ByteString> keys, List<ByteString> args, ScriptHost host) {
     LuaBudget budget = budgetOf(host);
     LuaTable globals =
-        Objects.requireNonNull(GLOBALS.get(host.release()))
-            .with(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(args, budget));
+        Objects.requireNonNull(GLOBALS.get(host.redisRelease()))
+            .copyWith(budget, "_G", "KEYS", listOf(keys, budget), "ARGV", listOf(args, budget));
     ScriptRun run = begin(budget, globals, host);
     try {
       Object results = run.call(LuaClosure.of(budget, code, globals));
@@ -144,8 +144,8 @@ public final class ScriptRun extends LuaMachine {
    * @throws ScriptLimitException if the code exceeds a limit
    */
   public static List<FunctionRegistry.Declaration> declarations(
-      LuaCode library, boolean brief, RedisRelease release) {
-    ScriptRun run = beginWithoutKeys(new LoadingHost(brief, release));
+      LuaCode library, boolean isOnShortTaskThread, RedisRelease release) {
+    ScriptRun run = beginWithoutKeys(new LoadingHost(isOnShortTaskThread, release));
     run.budget().capRemainingSteps(FunctionRegistry.MAX_STEPS);
     try {
       return run.load(library).declarations();
@@ -177,16 +177,16 @@ public final class ScriptRun extends LuaMachine {
     LuaBudget budget = budgetOf(host);
     return begin(
         budget,
-        Objects.requireNonNull(GLOBALS.get(host.release()))
-            .with(budget, "_G", "KEYS", LuaValues.NIL, "ARGV", LuaValues.NIL),
+        Objects.requireNonNull(GLOBALS.get(host.redisRelease()))
+            .copyWith(budget, "_G", "KEYS", LuaValues.NIL, "ARGV", LuaValues.NIL),
         host);
   }
 
   private static LuaBudget budgetOf(ScriptHost host) {
     LuaBudget budget = new LuaBudget(FIRST_ID);
     budget.limitMemory(host.limits().maxScriptBytes(), host.limits().isLarge());
-    if (host.mustBeBrief()) {
-      budget.capRemainingSteps(BRIEF_RUN_STEPS);
+    if (host.isOnShortTaskThread()) {
+      budget.capRemainingSteps(SHORT_TASK_STEPS);
     } else {
       budget.growStepsWith(host::dataBytes);
     }
@@ -206,7 +206,7 @@ public final class ScriptRun extends LuaMachine {
   private FunctionRegistry load(LuaCode library) {
     LuaTable forwarding =
         new LibraryTable(budget())
-            .value("__index", Objects.requireNonNull(LOADING_GLOBALS.get(host.release())))
+            .value("__index", Objects.requireNonNull(LOADING_GLOBALS.get(host.redisRelease())))
             .buildMutable();
     LuaTable environment = new LuaTable(budget());
     environment.metatable(forwarding);

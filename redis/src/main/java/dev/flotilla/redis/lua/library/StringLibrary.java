@@ -37,7 +37,7 @@ final class StringLibrary {
         .function("match", a -> search(a, false))
         .function("gmatch", StringLibrary::gmatch)
         .function("gfind", StringLibrary::gmatch)
-        .function("gsub", a -> a.machine().withMeasurementPaused(() -> gsub(a)))
+        .function("gsub", a -> a.machine().withMemoryMeasurementPaused(() -> gsub(a)))
         .function("dump", StringLibrary::dump)
         .buildReadOnly();
   }
@@ -53,7 +53,7 @@ final class StringLibrary {
     long to = Math.min(text.length(), position(arguments.longInteger(3, -1), text));
     return from > to
         ? ""
-        : arguments.machine().chargeString(text.substring((int) from - 1, (int) to));
+        : arguments.machine().chargeForString(text.substring((int) from - 1, (int) to));
   }
 
   private static Object bytes(LuaArguments arguments) {
@@ -161,7 +161,7 @@ final class StringLibrary {
     }
     for (int from = start; ; ) {
       int at = text.indexOf(needle.charAt(0), from);
-      budget.chargeScan((at < 0 ? text.length() : at) - from + needle.length());
+      budget.chargeBytesScanned((at < 0 ? text.length() : at) - from + needle.length());
       budget.chargeSteps(1);
       if (at < 0 || text.startsWith(needle, at)) {
         return at;

@@ -99,16 +99,16 @@ final class StructLibrary {
 
   private Object read(String data, int from) {
     if (option == 'c') {
-      return arguments.machine().chargeString(data.substring(from, from + size));
+      return arguments.machine().chargeForString(data.substring(from, from + size));
     }
     if (option == 's') {
       int end = data.indexOf(0, from);
       if (end < 0) {
-        arguments.budget().chargeScan(data.length());
+        arguments.budget().chargeBytesScanned(data.length());
         throw arguments.error("unfinished string in data");
       }
       size = end - from + 1;
-      return arguments.machine().chargeString(data.substring(from, end));
+      return arguments.machine().chargeForString(data.substring(from, end));
     }
     long bits = LuaBuffer.integerAt(data, from, size, bigEndian);
     int unusedBits = Math.max(0, Long.SIZE - 8 * size);

@@ -90,7 +90,7 @@ public final class LuaBudget {
   }
 
   /** Charges for copying or comparing bytes in bulk. */
-  public void chargeScan(long length) {
+  public void chargeBytesScanned(long length) {
     chargeSteps(length / BYTES_PER_STEP);
   }
 
@@ -99,7 +99,7 @@ public final class LuaBudget {
     if (bytes > maxBytes) {
       throw new ScriptLimitException(Resource.MEMORY, (maxBytes >> 20) + " MiB of memory");
     }
-    chargeScan(Math.max(0, size));
+    chargeBytesScanned(Math.max(0, size));
   }
 
   public void allocateString(long length) {
@@ -115,7 +115,7 @@ public final class LuaBudget {
     dataBytes = () -> 0;
   }
 
-  boolean shouldMeasure() {
+  boolean shouldMeasureMemory() {
     return bytes > measureAtBytes;
   }
 

@@ -7,9 +7,9 @@ package dev.flotilla.redis.lua.vm;
  *
  * @param source the chunk's name, such as {@code @user_script}
  * @param lines the source line of each instruction
- * @param fillsArg whether Lua 5.1's implicit local {@code arg} receives the variable arguments.
- *     This is the case in a variadic function that never uses {@code ...}; otherwise {@code arg} is
- *     nil.
+ * @param fillsArgTable whether Lua 5.1's implicit local {@code arg} receives the variable
+ *     arguments. This is the case in a variadic function that never uses {@code ...}; otherwise
+ *     {@code arg} is nil.
  * @param bytes the approximate heap size, including nested functions
  */
 @SuppressWarnings("ArrayRecordComponent")
@@ -23,7 +23,7 @@ public record LuaCode(
     Local[] locals,
     int parameters,
     boolean variadic,
-    boolean fillsArg,
+    boolean fillsArgTable,
     int registers,
     long bytes) {
 

@@ -18,7 +18,7 @@ public final class LuaCoroutine extends LuaObject {
   /**
    * The depth of nested Java calls at the last resume. The coroutine can yield only at this depth.
    */
-  private int nesting;
+  private int javaCallDepth;
 
   /** The coroutine's top frame while it is suspended, or its resumer's top frame while it runs. */
   private @Nullable LuaFrame savedFrame;
@@ -36,7 +36,7 @@ public final class LuaCoroutine extends LuaObject {
 
   /** Returns the result that a built-in function must return to suspend the running coroutine. */
   public static Object suspend(LuaMachine machine, Object[] values) {
-    if (machine.coroutine == null || machine.coroutine.nesting != machine.nesting) {
+    if (machine.coroutine == null || machine.coroutine.javaCallDepth != machine.javaCallDepth) {
       throw new LuaError("attempt to yield across metamethod/C-call boundary");
     }
     return new Yielded(values);
@@ -52,15 +52,15 @@ public final class LuaCoroutine extends LuaObject {
       return new LuaError("cannot resume " + status(machine) + " coroutine");
     }
     LuaFrame suspended = savedFrame;
-    LuaFrame caller = machine.top;
-    int callerNesting = machine.nesting;
+    LuaFrame caller = machine.topFrame;
+    int callerJavaCallDepth = machine.javaCallDepth;
     machine.enterNestedCall();
-    nesting = machine.nesting;
+    javaCallDepth = machine.javaCallDepth;
     status = "normal";
     savedFrame = caller;
     resumer = machine.coroutine;
     machine.coroutine = this;
-    machine.top = suspended;
+    machine.topFrame = suspended;
     Object results;
     try {
       if (suspended == null) {
@@ -70,13 +70,13 @@ public final class LuaCoroutine extends LuaObject {
       }
       results = machine.interpret();
     } catch (LuaError e) {
-      machine.unwind(null, callerNesting, e);
+      machine.unwind(null, callerJavaCallDepth, e);
       results = e;
     }
     status = results instanceof Yielded ? "suspended" : "dead";
-    savedFrame = machine.top;
-    machine.top = caller;
-    machine.nesting = callerNesting;
+    savedFrame = machine.topFrame;
+    machine.topFrame = caller;
+    machine.javaCallDepth = callerJavaCallDepth;
     machine.coroutine = resumer;
     resumer = null;
     return results instanceof Yielded yielded ? yielded.values() : results;

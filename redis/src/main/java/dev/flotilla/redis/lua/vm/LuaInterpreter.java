@@ -32,7 +32,7 @@ final class LuaInterpreter {
   Object run() {
     Object results;
     do {
-      results = run(requireNonNull(machine.top));
+      results = run(requireNonNull(machine.topFrame));
     } while (results == FRAME_SWITCHED);
     return results;
   }
@@ -47,7 +47,7 @@ final class LuaInterpreter {
       int i = code[pc++];
       frame.pc = pc;
       budget.chargeSteps(1);
-      if (budget.shouldMeasure()) {
+      if (budget.shouldMeasureMemory()) {
         machine.measureLiveMemory();
       }
       int a = LuaCode.a(i);
@@ -154,7 +154,7 @@ final class LuaInterpreter {
     }
     if (tail) {
       frame.closeUpvalues(0);
-      machine.top = frame.caller;
+      machine.topFrame = frame.caller;
     }
     machine.enter((LuaClosure) callee, arguments).returnsToJava = tail && frame.returnsToJava;
     return FRAME_SWITCHED;
@@ -162,7 +162,7 @@ final class LuaInterpreter {
 
   private Object returnFrom(LuaFrame frame, Object results) {
     frame.closeUpvalues(0);
-    machine.top = frame.caller;
+    machine.topFrame = frame.caller;
     if (frame.returnsToJava) {
       return results;
     }

@@ -19,7 +19,7 @@ public class LuaMachine {
    * The maximum depth of the calls that use the Java stack: metamethods, and calls through pcall,
    * sort, gsub or resume.
    */
-  public static final int MAX_NESTING = 200;
+  public static final int MAX_JAVA_CALL_DEPTH = 200;
 
   private static final int ERROR_STEPS = 100;
 
@@ -29,9 +29,9 @@ public class LuaMachine {
   private final LuaOperators operators;
   private final LuaInterpreter interpreter;
 
-  @Nullable LuaFrame top;
+  @Nullable LuaFrame topFrame;
   @Nullable LuaCoroutine coroutine;
-  int nesting;
+  int javaCallDepth;
   private int measurementPauses;
 
   @SuppressWarnings("this-escape") // The helpers only store the reference.
@@ -73,14 +73,14 @@ public class LuaMachine {
     } else {
       results = callBuiltin((LuaBuiltin) function, arguments);
     }
-    nesting--;
+    javaCallDepth--;
     return results;
   }
 
   /** Calls a function like {@link #call}, but returns a {@link LuaError} instead of throwing it. */
   public final Object tryCall(Object function, Object... arguments) {
-    LuaFrame caller = top;
-    int level = nesting;
+    LuaFrame caller = topFrame;
+    int level = javaCallDepth;
     try {
       return call(function, arguments);
     } catch (LuaError e) {
@@ -93,7 +93,7 @@ public class LuaMachine {
    * Runs Lua code while Java holds charged memory that no Lua value references, such as a buffer.
    * Live memory is not measured meanwhile, because the measurement would miss that memory.
    */
-  public final <T> T withMeasurementPaused(Supplier<T> work) {
+  public final <T> T withMemoryMeasurementPaused(Supplier<T> work) {
     measurementPauses++;
     try {
       return work.get();
@@ -126,7 +126,7 @@ public class LuaMachine {
   /** Converts a string or a number to a string, and returns null for any other value. */
   public final @Nullable String toText(Object value) {
     if (value instanceof Double number) {
-      return chargeString(LuaNumbers.formatGeneral(number, LuaNumbers.DIGITS, budget));
+      return chargeForString(LuaNumbers.formatGeneral(number, LuaNumbers.DIGITS, budget));
     }
     return value instanceof String text ? text : null;
   }
@@ -135,7 +135,7 @@ public class LuaMachine {
    * Charges the budget for a string that has already been created, and returns the string. Use this
    * only for strings that cannot be much longer than one that is already charged.
    */
-  public final String chargeString(String text) {
+  public final String chargeForString(String text) {
     budget.allocateString(text.length());
     return text;
   }
@@ -148,9 +148,9 @@ public class LuaMachine {
     LuaFrame frame = frameAt(level);
     if (frame != null && frame.function instanceof LuaClosure closure) {
       String name = LuaCode.shortName(closure.code.source());
-      return new LuaError(chargeString(name + ":" + lineOf(frame, closure) + ": " + message));
+      return new LuaError(chargeForString(name + ":" + lineOf(frame, closure) + ": " + message));
     }
-    return new LuaError(chargeString(message));
+    return new LuaError(chargeForString(message));
   }
 
   /**
@@ -158,7 +158,7 @@ public class LuaMachine {
    * {@code @user_script:1}.
    */
   public final String position() {
-    for (LuaFrame frame = top; frame != null; frame = frame.caller) {
+    for (LuaFrame frame = topFrame; frame != null; frame = frame.caller) {
       if (frame.function instanceof LuaClosure closure) {
         return closure.code.source() + ":" + lineOf(frame, closure);
       }
@@ -167,7 +167,7 @@ public class LuaMachine {
   }
 
   final @Nullable LuaFrame frameAt(int level) {
-    LuaFrame frame = top;
+    LuaFrame frame = topFrame;
     for (int i = 0; i < level && frame != null; i++) {
       budget.chargeSteps(1);
       frame = frame.caller;
@@ -192,7 +192,7 @@ public class LuaMachine {
       frame.varargs = Arrays.copyOfRange(arguments, code.parameters(), arguments.length);
     }
     if (code.variadic() && code.parameters() < code.registers()) {
-      frame.registers[code.parameters()] = code.fillsArg() ? argTable(frame.varargs) : NIL;
+      frame.registers[code.parameters()] = code.fillsArgTable() ? argTable(frame.varargs) : NIL;
     }
     push(frame);
     return frame;
@@ -213,17 +213,17 @@ public class LuaMachine {
     LuaFrame frame = new LuaFrame(builtin, arguments);
     push(frame);
     Object results = builtin.body.call(new LuaArguments(this, arguments));
-    top = frame.caller;
+    topFrame = frame.caller;
     return results;
   }
 
   private void push(LuaFrame frame) {
-    frame.caller = top;
-    frame.depth = top == null ? 1 : top.depth + 1;
+    frame.caller = topFrame;
+    frame.depth = topFrame == null ? 1 : topFrame.depth + 1;
     if (frame.depth > MAX_DEPTH) {
       throw new ScriptLimitException(MAX_DEPTH + " nested calls");
     }
-    top = frame;
+    topFrame = frame;
   }
 
   final Object interpret() {
@@ -231,19 +231,19 @@ public class LuaMachine {
   }
 
   final void enterNestedCall() {
-    if (++nesting > MAX_NESTING) {
+    if (++javaCallDepth > MAX_JAVA_CALL_DEPTH) {
       throw new ScriptLimitException(
-          MAX_NESTING + " nested calls through libraries or metamethods");
+          MAX_JAVA_CALL_DEPTH + " nested calls through libraries or metamethods");
     }
   }
 
   final void unwind(@Nullable LuaFrame frame, int level, LuaError cause) {
-    budget.chargeSteps((long) ERROR_STEPS * (1 + nesting - level));
+    budget.chargeSteps((long) ERROR_STEPS * (1 + javaCallDepth - level));
     if (cause.value() instanceof String message) {
       budget.allocateString(message.length());
     }
-    top = frame;
-    nesting = level;
+    topFrame = frame;
+    javaCallDepth = level;
   }
 
   /**
@@ -254,7 +254,7 @@ public class LuaMachine {
     if (measurementPauses == 0) {
       LiveMemory memory = new LiveMemory(budget);
       memory.mark(globals);
-      memory.mark(top);
+      memory.mark(topFrame);
       memory.mark(coroutine);
       budget.recordMeasurement(memory.total());
     }

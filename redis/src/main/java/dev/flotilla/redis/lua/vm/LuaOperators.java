@@ -191,7 +191,7 @@ public final class LuaOperators {
 
   boolean equal(Object left, Object right) {
     if (left instanceof String a && right instanceof String b && a.length() == b.length()) {
-      budget.chargeScan(a.length());
+      budget.chargeBytesScanned(a.length());
     }
     if (LuaValues.rawEquals(left, right)) {
       return true;
@@ -232,7 +232,7 @@ public final class LuaOperators {
   }
 
   private int compare(String a, String b) {
-    budget.chargeScan(Math.min(a.length(), b.length()));
+    budget.chargeBytesScanned(Math.min(a.length(), b.length()));
     return a.compareTo(b);
   }
 
@@ -264,7 +264,7 @@ public final class LuaOperators {
   }
 
   private LuaError typeError(String action, Object value, int operand) {
-    LuaVariable variable = LuaVariable.of(machine.top, operand, budget);
+    LuaVariable variable = LuaVariable.of(machine.topFrame, operand, budget);
     String type = "a " + typeOf(value) + " value";
     String subject =
         variable == null ? type : variable.kind() + " '" + variable.name() + "' (" + type + ")";

@@ -58,7 +58,7 @@ public final class LuaTable extends LuaObject {
    *
    * @param selfKey the key whose value becomes the copy itself, such as {@code _G}
    */
-  public LuaTable with(LuaBudget owner, String selfKey, Object... keysAndValues) {
+  public LuaTable copyWith(LuaBudget owner, String selfKey, Object... keysAndValues) {
     LuaTable copy = new LuaTable(owner).freeze();
     copy.metatable = metatable;
     copy.array = array;

@@ -134,7 +134,7 @@ final class Format1State {
     int keyPrefix = RecordKeys.area(key);
     if (keyPrefix == RecordKeys.EXPIRY) {
       put(key, value);
-    } else if (keyPrefix != RecordKeys.GROUP) {
+    } else if (keyPrefix != RecordKeys.GROUP_METADATA) {
       byte[] record =
           switch (key[2]) {
             case TYPE_DATA -> convertData(key, new RecordReader(value, OLD_VERSION));
@@ -156,9 +156,14 @@ final class Format1State {
 
   private byte[] convertData(byte[] key, RecordReader old) {
     int userKeyBytes = key.length - KEY_PREFIX_BYTES;
-    byte[] ordered = RecordKeys.allocate(ORDERED_INDEX_PREFIX, userKeyBytes);
-    System.arraycopy(key, KEY_PREFIX_BYTES, ordered, ordered.length - userKeyBytes, userKeyBytes);
-    put(ordered, EMPTY);
+    byte[] orderedIndexKey = RecordKeys.allocateWithPrefix(ORDERED_INDEX_PREFIX, userKeyBytes);
+    System.arraycopy(
+        key,
+        KEY_PREFIX_BYTES,
+        orderedIndexKey,
+        orderedIndexKey.length - userKeyBytes,
+        userKeyBytes);
+    put(orderedIndexKey, EMPTY);
     return new RecordWriter(64)
         .writeByte(NEW_VERSION)
         .writeNumber(old.readNumber())

@@ -70,7 +70,7 @@ public final class MvccModel {
 
   private long minLeaseSeconds = 2;
   private long keepRevisions;
-  private long compacted;
+  private long compactedRevision;
   private long clock;
   private long term;
   private long termStart;
@@ -91,7 +91,7 @@ public final class MvccModel {
   }
 
   public long compacted() {
-    return compacted;
+    return compactedRevision;
   }
 
   /** Starts a log entry: advances the clock, compacts, and revokes expired leases. */
@@ -101,8 +101,8 @@ public final class MvccModel {
       term = entryTerm;
       termStart = clock;
     }
-    if (keepRevisions > 0 && revision() - compacted > 2 * keepRevisions) {
-      compacted = revision() - keepRevisions;
+    if (keepRevisions > 0 && revision() - compactedRevision > 2 * keepRevisions) {
+      compactedRevision = revision() - keepRevisions;
     }
     List<Lease> due =
         leases.values().stream()
@@ -176,13 +176,13 @@ public final class MvccModel {
         }
         case COMPACT -> {
           long revision = command.getCompact().getRevision();
-          if (revision <= compacted) {
+          if (revision <= compactedRevision) {
             throw new RejectedException(Status.STATUS_COMPACTED);
           }
           if (revision > revision()) {
             throw new RejectedException(Status.STATUS_FUTURE_REVISION);
           }
-          compacted = revision;
+          compactedRevision = revision;
         }
         case GRANT_LEASE -> {
           if (leases.containsKey(command.getGrantLease().getId())) {
@@ -225,7 +225,7 @@ public final class MvccModel {
       newEvents.clear();
       result.clear().setStatus(e.status);
       if (e.status == Status.STATUS_COMPACTED) {
-        result.setCompactRevision(compacted);
+        result.setCompactRevision(compactedRevision);
       }
     }
     return result.setRevision(revision()).build();
@@ -292,7 +292,7 @@ public final class MvccModel {
     if (revision > revision() + (newEvents.isEmpty() ? 0 : 1)) {
       throw new RejectedException(Status.STATUS_FUTURE_REVISION);
     }
-    if (revision > 0 && revision < compacted) {
+    if (revision > 0 && revision < compactedRevision) {
       throw new RejectedException(Status.STATUS_COMPACTED);
     }
     return range(

@@ -27,7 +27,7 @@ import java.util.function.ToIntFunction;
  * always complete normally, by the timeout or shortly after, with whether every owner has
  * confirmed.
  */
-record RoutedLockSteps(StepRouter router) {
+record LockCleanup(StepRouter router) {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -78,8 +78,8 @@ record RoutedLockSteps(StepRouter router) {
       }
       List<CompletableFuture<Boolean>> sent = new ArrayList<>();
       for (List<T> owned : byOwner.values()) {
-        for (int from = 0; from < owned.size(); from += TxnLimits.MAX_ATTEMPTS) {
-          int to = Math.min(owned.size(), from + TxnLimits.MAX_ATTEMPTS);
+        for (int from = 0; from < owned.size(); from += TxnLimits.MAX_CLEANUP_BATCH_SIZE) {
+          int to = Math.min(owned.size(), from + TxnLimits.MAX_CLEANUP_BATCH_SIZE);
           sent.add(sendToOwner(owned.subList(from, to)));
         }
       }

@@ -9,8 +9,8 @@ import java.util.function.Supplier;
  * Utilities that pass work and results between threads with {@link CompletableFuture}. Every method
  * takes an explicit executor, so the common pool is never used.
  */
-public final class Handover {
-  private Handover() {}
+public final class LoopFutures {
+  private LoopFutures() {}
 
   /**
    * Returns a future that completes like the given one, but in a later task on the event loop. Must

@@ -4,7 +4,7 @@ import java.io.IOException;
 import java.util.List;
 
 /** Starts the servers of one database system for a benchmark. */
-public interface Starter {
+public interface ServerStarter {
   /**
    * Returns the version that the system reports.
    *
@@ -29,12 +29,12 @@ public interface Starter {
    * Captures the state that suspending the servers may change, such as leadership, and returns the
    * action that restores it.
    */
-  default Recovery beforePause(Servers servers) {
+  default ResumeAction beforePause(Servers servers) {
     return () -> true;
   }
 
   /** Restores the state of servers that were suspended and have been resumed. */
-  interface Recovery {
+  interface ResumeAction {
     /** Restores the state and returns whether that succeeded. */
     boolean run() throws InterruptedException;
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * The client connection, as seen by its {@link RedisSession}. All methods are called on the
  * connection's event loop.
  */
-public interface SessionPeer {
+public interface SessionConnection {
   /**
    * Applies admission control. Called before each command starts or is queued in a MULTI, and
    * possibly again after returning TRYAGAIN.

@@ -5,15 +5,15 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /** The replicated state of a group's latest outgoing and incoming move (slot migration). */
-public record Transfers(Transfer outgoing, Transfer incoming) {
-  static final Transfers NONE = new Transfers(Transfer.NONE, Transfer.NONE);
+public record MoveStates(MoveState outgoing, MoveState incoming) {
+  static final MoveStates NONE = new MoveStates(MoveState.NONE, MoveState.NONE);
 
-  Transfers withOutgoing(Transfer transfer) {
-    return new Transfers(transfer, incoming);
+  MoveStates withOutgoing(MoveState move) {
+    return new MoveStates(move, incoming);
   }
 
-  Transfers withIncoming(Transfer transfer) {
-    return new Transfers(outgoing, transfer);
+  MoveStates withIncoming(MoveState move) {
+    return new MoveStates(outgoing, move);
   }
 
   /** Returns whether the group has ever taken part in a move. */
@@ -32,8 +32,8 @@ public record Transfers(Transfer outgoing, Transfer incoming) {
 
   /** Returns whether the slot is being handed over, during which neither group serves it. */
   public boolean isInHandover(int slot) {
-    return (outgoing.awaitsDecision() && outgoing.slots().get(slot))
-        || (incoming.awaitsDecision() && incoming.slots().get(slot));
+    return (outgoing.awaitsCommitOrAbort() && outgoing.slots().get(slot))
+        || (incoming.awaitsCommitOrAbort() && incoming.slots().get(slot));
   }
 
   /**
@@ -42,7 +42,7 @@ public record Transfers(Transfer outgoing, Transfer incoming) {
    * of the incoming move before the incoming slots are served.
    */
   public boolean hasSlotsInHandover() {
-    return outgoing.awaitsDecision() || incoming.awaitsDecision();
+    return outgoing.awaitsCommitOrAbort() || incoming.awaitsCommitOrAbort();
   }
 
   public byte[] encode() {
@@ -52,8 +52,8 @@ public record Transfers(Transfer outgoing, Transfer incoming) {
     return writer.toArray();
   }
 
-  static Transfers decode(byte[] record) {
+  static MoveStates decode(byte[] record) {
     RecordReader reader = new RecordReader(record, RecordFormat.VERSION);
-    return new Transfers(Transfer.readFrom(reader), Transfer.readFrom(reader));
+    return new MoveStates(MoveState.readFrom(reader), MoveState.readFrom(reader));
   }
 }

@@ -19,7 +19,7 @@ import java.util.List;
  * @param cursor the highest imported key, or the key at which trimming (deleting the obsolete copy)
  *     continues
  */
-public record Transfer(
+public record MoveState(
     long id,
     Phase phase,
     BitSet slots,
@@ -28,7 +28,7 @@ public record Transfer(
     long frozenIndex,
     ByteString cursor) {
 
-  static final Transfer NONE = done(0);
+  static final MoveState NONE = done(0);
 
   public enum Phase {
     DONE,
@@ -51,16 +51,16 @@ public record Transfer(
   private static final List<Phase> PHASES_BY_CODE =
       List.of(Phase.DONE, Phase.COPYING, Phase.READY, Phase.FROZEN, Phase.RELEASED, Phase.TRIMMING);
 
-  public static Transfer done(long id) {
+  public static MoveState done(long id) {
     return of(id, Phase.DONE, new BitSet(), 0);
   }
 
-  static Transfer of(long id, Phase phase, BitSet slots, long frozenIndex) {
-    return new Transfer(id, phase, slots, 0, 0, frozenIndex, ByteString.EMPTY);
+  static MoveState of(long id, Phase phase, BitSet slots, long frozenIndex) {
+    return new MoveState(id, phase, slots, 0, 0, frozenIndex, ByteString.EMPTY);
   }
 
-  static Transfer trimming(long id, BitSet slots, ByteString cursor) {
-    return new Transfer(id, Phase.TRIMMING, slots, 0, 0, 0, cursor);
+  static MoveState trimming(long id, BitSet slots, ByteString cursor) {
+    return new MoveState(id, Phase.TRIMMING, slots, 0, 0, 0, cursor);
   }
 
   boolean isInPhase(long moveId, Phase expected) {
@@ -71,7 +71,7 @@ public record Transfer(
    * Returns whether the group is waiting for the metadata group to decide who serves the slots
    * next.
    */
-  boolean awaitsDecision() {
+  boolean awaitsCommitOrAbort() {
     return phase == Phase.FROZEN || phase == Phase.READY;
   }
 
@@ -94,7 +94,7 @@ public record Transfer(
     writer.writeNumber(cursor.size()).writeBytes(cursor);
   }
 
-  static Transfer readFrom(RecordReader reader) {
+  static MoveState readFrom(RecordReader reader) {
     long id = reader.readNumber();
     int phase = reader.readByte();
     if (phase >= PHASES_BY_CODE.size()) {
@@ -104,7 +104,7 @@ public record Transfer(
     for (int left = reader.readInt(); left > 0; left--) {
       slots.set(reader.readInt());
     }
-    return new Transfer(
+    return new MoveState(
         id,
         PHASES_BY_CODE.get(phase),
         slots,

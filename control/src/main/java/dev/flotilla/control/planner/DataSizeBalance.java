@@ -17,29 +17,29 @@ import java.util.TreeSet;
  * placement plan under construction. Each {@code check} method returns why a change must wait, or
  * empty if it may start.
  */
-final class ShareBalance {
+final class DataSizeBalance {
   private static final double TOLERANCE = 0.2;
   private static final int STEP_PERCENT = 5;
 
   private final Draft draft;
   private final SafetyLimits limits;
   private final PlacementSettings settings;
-  private final List<DraftGroup> ring;
+  private final List<DraftGroup> ringGroups;
   private final long totalBytes;
   private final double bytesPerWeight;
 
-  ShareBalance(Draft draft, SafetyLimits limits, PlacementSettings settings) {
+  DataSizeBalance(Draft draft, SafetyLimits limits, PlacementSettings settings) {
     this.draft = draft;
     this.limits = limits;
     this.settings = settings;
-    ring =
+    ringGroups =
         draft.groups.stream()
             .filter(group -> group.spec.getKind() == GroupKind.GROUP_KIND_KV)
             .filter(group -> group.spec.getWeight() > 0)
             .toList();
-    totalBytes = ring.stream().mapToLong(group -> group.bytes).sum();
+    totalBytes = ringGroups.stream().mapToLong(group -> group.bytes).sum();
     bytesPerWeight =
-        (double) totalBytes / ring.stream().mapToLong(group -> group.spec.getWeight()).sum();
+        (double) totalBytes / ringGroups.stream().mapToLong(group -> group.spec.getWeight()).sum();
   }
 
   /**
@@ -49,19 +49,19 @@ final class ShareBalance {
   SortedSet<Integer> plan() {
     SortedSet<Integer> unbalanced = new TreeSet<>();
     if (settings.balanceBytes().equals("false")
-        || ring.stream().anyMatch(group -> !group.isActive())) {
+        || ringGroups.stream().anyMatch(group -> !group.isActive())) {
       return unbalanced;
     }
-    if (ring.stream().anyMatch(group -> group.leaderStatus == null)) {
+    if (ringGroups.stream().anyMatch(group -> group.leaderStatus == null)) {
       // Some sizes are unknown. Keep the previous result, because an imbalance must persist without
       // interruption before it is corrected.
-      ring.stream()
+      ringGroups.stream()
           .filter(group -> group.spec.getUnevenSinceMillis() != 0)
           .forEach(group -> unbalanced.add(group.id));
       return unbalanced;
     }
     List<DraftGroup> candidates =
-        ring.stream()
+        ringGroups.stream()
             .filter(group -> Math.abs(excess(group)) > TOLERANCE * fairBytes(group))
             .filter(group -> Math.abs(excess(group)) >= settings.minUnevenBytes())
             .filter(group -> nextPoints(group) != points(group) && !undoesLastChange(group))
@@ -128,7 +128,7 @@ final class ShareBalance {
                 excess(group) < 0 ? "fewer" : "more");
     Optional<String> blockReason =
         limits
-            .checkOptionalStep()
+            .checkNonUrgentStepsAllowed()
             .or(this::checkOldClients)
             .or(() -> limits.checkImbalancePersists(group))
             .or(limits::checkNoUrgentMoves)
@@ -146,12 +146,13 @@ final class ShareBalance {
    */
   private Optional<String> checkOldClients() {
     ClusterState state = draft.state;
-    if (state.movesAllowed()) {
+    if (state.slotMigrationEnabled()) {
       return Optional.empty();
     }
     // A new cluster writes its feature level (cluster-wide version) and its slot table at the same
     // revision.
-    boolean upgraded = state.revisionOf(StateKeys.LEVEL) != state.revisionOf(StateKeys.SLOTS);
+    boolean upgraded =
+        state.revisionOf(StateKeys.FEATURE_LEVEL) != state.revisionOf(StateKeys.SLOTS);
     if (upgraded && !settings.balanceBytes().equals("true")) {
       return Optional.of(
           "no slot has moved since the upgrade, and Java clients of 0.1 cannot follow one; run"
@@ -170,8 +171,8 @@ final class ShareBalance {
   private Optional<String> checkDisks(DraftGroup changed) {
     boolean grows = excess(changed) < 0;
     long moved = Math.max(changed.bytes, Math.round(fairBytes(changed))) * STEP_PERCENT / 100;
-    long bytes = grows ? moved : moved / (ring.size() - 1);
-    return ring.stream()
+    long bytes = grows ? moved : moved / (ringGroups.size() - 1);
+    return ringGroups.stream()
         .filter(group -> group.equals(changed) == grows)
         .flatMap(group -> group.voters.stream())
         .flatMap(node ->
@@ -187,7 +188,8 @@ final class ShareBalance {
    */
   private Optional<String> checkNoSlotsMoving() {
     ClusterState state = draft.state;
-    return state.moves().isEmpty() && state.desiredSlots().owners().equals(state.slots().owners())
+    return state.slotMoves().isEmpty()
+            && state.desiredSlots().owners().equals(state.slots().owners())
         ? Optional.empty()
         : Optional.of("slots are moving already");
   }

@@ -11,7 +11,7 @@ import java.util.concurrent.TimeUnit;
  * hold its locks for longer than the timeout of one request, so a request that is blocked by a lock
  * is ended and sent again. This class is thread-safe.
  */
-final class LockWait implements RetryPolicy {
+final class LockWaitPolicy implements RetryPolicy {
   /** The maximum time that a command may be blocked without any progress. */
   private static final long MAX_BLOCKED_NANOS = TimeUnit.SECONDS.toNanos(45);
 
@@ -25,7 +25,7 @@ final class LockWait implements RetryPolicy {
   private volatile long progressNanos;
   private volatile boolean abortRequests;
 
-  LockWait(RouterEnvironment.Ticker ticker) {
+  LockWaitPolicy(RouterEnvironment.Ticker ticker) {
     this.ticker = ticker;
     this.progressNanos = ticker.nanoTime();
   }

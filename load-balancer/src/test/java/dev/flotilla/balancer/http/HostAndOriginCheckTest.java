@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-final class SiteCheckTest {
-  private final SiteCheck check = new SiteCheck(Set.of("db.example.com"));
+final class HostAndOriginCheckTest {
+  private final HostAndOriginCheck check = new HostAndOriginCheck(Set.of("db.example.com"));
 
   @ParameterizedTest
   @ValueSource(

@@ -18,12 +18,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /** A consumer group of a stream, opened for reading and modification by one command. */
-final class OpenGroup {
+final class OpenConsumerGroup {
   /**
    * The feature level (the cluster-wide version that enables new formats) that introduced the
    * storage format of consumer groups.
    */
-  static final CommandTrait REQUIRED_FEATURE_LEVEL = new CommandTrait.Level(Levels.V0_5);
+  static final CommandTrait REQUIRED_FEATURE_LEVEL = new CommandTrait.RequiredLevel(Levels.V0_5);
 
   /**
    * The minimum interval between updates of the seen time of a consumer that receives nothing, so
@@ -39,7 +39,7 @@ final class OpenGroup {
   private Group group;
   private @Nullable Id firstId;
 
-  OpenGroup(TreeStream stream, Group group) {
+  OpenConsumerGroup(TreeStream stream, Group group) {
     this.stream = stream;
     this.group = group;
     this.header = StreamHeader.decode(stream.header());
@@ -48,13 +48,13 @@ final class OpenGroup {
   }
 
   /** Opens a group, or returns null if the stream or the group does not exist. */
-  static @Nullable OpenGroup find(TreeStream stream, ByteString name) {
+  static @Nullable OpenConsumerGroup find(TreeStream stream, ByteString name) {
     Group group = stream.groups().find(name);
-    return group == null ? null : new OpenGroup(stream, group);
+    return group == null ? null : new OpenConsumerGroup(stream, group);
   }
 
-  static OpenGroup of(CommandContext context, ByteString key, ByteString name) {
-    OpenGroup group = find(TreeStream.open(context, key), name);
+  static OpenConsumerGroup of(CommandContext context, ByteString key, ByteString name) {
+    OpenConsumerGroup group = find(TreeStream.open(context, key), name);
     if (group == null) {
       throw noKeyOrGroup(key, name, "");
     }
@@ -69,9 +69,9 @@ final class OpenGroup {
    * Opens the group named by an XGROUP or XINFO subcommand, or throws NOGROUP. The stream must
    * exist.
    */
-  static OpenGroup ofSubcommand(TreeStream stream, List<ByteString> arguments) {
+  static OpenConsumerGroup ofSubcommand(TreeStream stream, List<ByteString> arguments) {
     ByteString name = arguments.get(3);
-    OpenGroup group = find(stream, name);
+    OpenConsumerGroup group = find(stream, name);
     if (group == null) {
       throw noGroup("No such consumer group '", name, "' for key name '", arguments.get(2), "'");
     }
@@ -98,7 +98,7 @@ final class OpenGroup {
     return group;
   }
 
-  void moveTo(Id lastId, long entriesRead) {
+  void setPosition(Id lastId, long entriesRead) {
     group = group.withPosition(lastId, entriesRead);
     stream.groups().update(group);
   }
@@ -122,7 +122,7 @@ final class OpenGroup {
       }
       last = entry.id();
     }
-    moveTo(last, read);
+    setPosition(last, read);
   }
 
   /** Returns the number of entries not yet delivered to the group, or nil if that is unknown. */
@@ -180,6 +180,6 @@ final class OpenGroup {
       long active = delivery == Delivery.PENDING_ENTRIES ? nowMillis : consumer.activeAtMillis();
       consumers.update(consumer.withTimes(nowMillis, active));
     }
-    stream.purgeAndSave();
+    stream.purgeDestroyedGroupsAndSave();
   }
 }

@@ -9,12 +9,12 @@ import java.util.Objects;
  * group still owns but has stopped serving for a slot migration. The migration's target may already
  * count those slots, so the source must neither report them nor evict other keys because of them.
  */
-final class ServedCounts {
+final class ServedSlotsUsage {
   private final long[] frozenBytes = new long[QuotaLimits.MAX_QUOTAS];
   private final long[] frozenKeys = new long[QuotaLimits.MAX_QUOTAS];
   private final QuotaMeasure measure;
 
-  ServedCounts(QuotaLedger ledger, QuotaGroup group, QuotaMeasure measure) {
+  ServedSlotsUsage(QuotaLedger ledger, QuotaGroup group, QuotaMeasure measure) {
     this.measure = measure;
     ledger
         .countsBy(measure)

@@ -9,7 +9,7 @@ package dev.flotilla.raft.core.flow;
  * latency of its acknowledgements. Each may add {@link #MIN_BYTES} to what it has measured, so
  * their shares become equal. This is the rule of FAST TCP.
  */
-public final class DistantWindow {
+public final class WanCongestionWindow {
   public static final int MIN_BYTES = 128 << 10;
   private static final long MAX_QUEUE_DELAY_NANOS = 100_000_000L;
 

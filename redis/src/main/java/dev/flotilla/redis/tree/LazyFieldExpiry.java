@@ -15,16 +15,16 @@ import java.util.Objects;
  * expired before that is durable, and neither a slower clock nor a racing HPERSIST can bring the
  * field back.
  */
-public final class LiveHashes {
+public final class LazyFieldExpiry {
   /** The number of stored expired fields above which writers may have to help remove them. */
   private static final int TOLERATED_BACKLOG = 1_024;
 
   /** The cost of removing an expired field, relative to the cost of rewriting a live one. */
   private static final int REMOVAL_COST_RATIO = 16;
 
-  private LiveHashes() {}
+  private LazyFieldExpiry() {}
 
-  public static TreeHash open(CommandContext context, ByteString key) {
+  public static TreeHash openHash(CommandContext context, ByteString key) {
     TreeHash hash = TreeHash.open(context, key);
     return hasDueFields(context, key, hash) ? expire(context, key, hash) : hash;
   }
@@ -33,7 +33,7 @@ public final class LiveHashes {
    * Opens a hash to read only the given fields. Unless one of them is due, the read needs no
    * commit, which matters for a hash in which some field expires every millisecond.
    */
-  public static TreeHash openToRead(
+  public static TreeHash openHashToRead(
       CommandContext context, ByteString key, List<ByteString> names) {
     TreeHash hash = TreeHash.open(context, key);
     if (hasDueFields(context, key, hash)) {
@@ -74,7 +74,7 @@ public final class LiveHashes {
     context.expireFields(key, hash::save);
     // If the last field has expired, reopen the key, so that a recreated hash does not inherit the
     // old key's TTL.
-    return hash.isEmpty() && !hash.incomplete() ? TreeHash.open(context, key) : hash;
+    return hash.isEmpty() && !hash.hasMissingPages() ? TreeHash.open(context, key) : hash;
   }
 
   /**
@@ -82,7 +82,7 @@ public final class LiveHashes {
    * most stored fields are expired, the command removes the same number of them, so that writers
    * cannot outpace {@link #reclaim}.
    */
-  public static void limitBacklog(TreeHash hash, int newDeadlines) {
+  public static void limitExpiredBacklog(TreeHash hash, int newDeadlines) {
     ExpiringFields fields = hash.expiring();
     if (fields != null && fields.expiredCount() > Math.max(TOLERATED_BACKLOG, hash.size())) {
       fields.removeExpired(newDeadlines);
@@ -94,9 +94,9 @@ public final class LiveHashes {
    * whether any remain.
    */
   public static boolean reclaim(CommandContext context, ByteString key, int count) {
-    TreeHash hash = open(context, key);
+    TreeHash hash = openHash(context, key);
     ExpiringFields fields = hash.expiring();
-    if (fields == null || fields.expiredCount() == 0 || hash.incomplete()) {
+    if (fields == null || fields.expiredCount() == 0 || hash.hasMissingPages()) {
       return false;
     }
     // If few fields are live, rewriting the hash from them is cheaper than removing the expired

@@ -1,7 +1,7 @@
 package dev.flotilla.redis.lane;
 
 /** Limits the total memory of the read sets of all Redis command batches in a balancer. */
-public final class ReadMemory {
+public final class ReadSetMemory {
   public static final long MAX_BYTES = 2 * ReadSet.MAX_BYTES;
 
   /**

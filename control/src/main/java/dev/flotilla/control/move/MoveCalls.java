@@ -18,7 +18,7 @@ import java.util.function.IntFunction;
  * Sends the commands and queries of a move (slot migration) to a group, and charges their duration
  * to the {@link Throttle}. Futures fail with a {@link MoveFailure}.
  */
-final class GroupSteps {
+final class MoveCalls {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final GroupCalls calls;
@@ -26,7 +26,7 @@ final class GroupSteps {
   private final Throttle throttle;
   private final IntFunction<String> names;
 
-  GroupSteps(GroupCalls calls, Timers timers, Throttle throttle, IntFunction<String> names) {
+  MoveCalls(GroupCalls calls, Timers timers, Throttle throttle, IntFunction<String> names) {
     this.calls = calls;
     this.timers = timers;
     this.throttle = throttle;
@@ -38,7 +38,7 @@ final class GroupSteps {
     long sentNanos = timers.nanoTime();
     return parseResult(group, calls.command(group, bytes, TIMEOUT_NANOS))
         .thenApply(result -> {
-          throttle.charge(group, timers.nanoTime() - sentNanos, distanceNanos());
+          throttle.charge(group, timers.nanoTime() - sentNanos, wanRttNanos());
           return result;
         });
   }
@@ -49,11 +49,11 @@ final class GroupSteps {
     long sentNanos = timers.nanoTime();
     return parseResult(group, calls.query(group, bytes, TIMEOUT_NANOS))
         .thenApply(result -> {
-          throttle.observe(group, result.getRequests());
+          throttle.recordRequestCount(group, result.getRequests());
           if (isPing) {
-            throttle.recordBaseline(group, timers.nanoTime() - sentNanos);
+            throttle.recordBaselineLatency(group, timers.nanoTime() - sentNanos);
           } else {
-            throttle.charge(group, timers.nanoTime() - sentNanos, distanceNanos());
+            throttle.charge(group, timers.nanoTime() - sentNanos, wanRttNanos());
           }
           return result;
         });
@@ -63,7 +63,7 @@ final class GroupSteps {
    * Sends a {@code Survey} query, which reads the sizes and the digest of the slots, starting at a
    * cursor. With no slots, the query serves as a ping.
    */
-  CompletableFuture<MoveResult> survey(
+  CompletableFuture<MoveResult> measureSlots(
       int group, long moveId, List<Integer> slots, ByteString from) {
     Survey.Builder survey = Survey.newBuilder().addAllSlots(slots).setFrom(from);
     return query(group, moveId, MoveQuery.newBuilder().setSurvey(survey));
@@ -103,8 +103,8 @@ final class GroupSteps {
   }
 
   /** Returns the round-trip time to the farthest node, or 0 within a data centre. */
-  long distanceNanos() {
-    return calls.distanceNanos();
+  long wanRttNanos() {
+    return calls.wanRttNanos();
   }
 
   String name(int group) {

@@ -16,7 +16,7 @@ import java.util.function.Supplier;
  * Provides a live Redis migration with its environment: the command's terminal, stop signals and
  * the system clock.
  */
-record TerminalHost(Terminal terminal, boolean json, Supplier<StopSignals> signals)
+record TerminalMigrationHost(Terminal terminal, boolean json, Supplier<StopSignals> signals)
     implements MigrationHost {
   private static final Duration REDRAW_INTERVAL = Duration.ofMillis(200);
 
@@ -24,7 +24,7 @@ record TerminalHost(Terminal terminal, boolean json, Supplier<StopSignals> signa
   int run(RedisMigration migration) throws InterruptedException {
     MigrationReport report = migration.run();
     if (json) {
-      terminal.line(Json.text(report.document()));
+      terminal.line(Json.text(report.jsonResult()));
     }
     return report.isEqual() ? ExitCode.DONE : ExitCode.FAILED;
   }

@@ -15,9 +15,9 @@ import java.util.concurrent.Executor;
  * @param maxInFlight the maximum number of items that are started but not yet delivered, which
  *     bounds memory use
  */
-public record ParallelWork(Executor executor, int maxInFlight) {
+public record OrderedExecutor(Executor executor, int maxInFlight) {
   /** An instance that processes items sequentially on the caller's thread. */
-  public static final ParallelWork SERIAL = new ParallelWork(Runnable::run, 1);
+  public static final OrderedExecutor SERIAL = new OrderedExecutor(Runnable::run, 1);
 
   /** Processes one item, on the executor. */
   public interface Task<I, R> {

@@ -7,11 +7,11 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
 /** Large jobs beside a connection that holds most of their memory. */
-final class LargeMemoryTest {
+final class LargeCommandMemoryTest {
   private final RedisFixture redis = ScriptedCommands.fixture();
   private final RedisFixture.Client holder = redis.connect();
 
-  LargeMemoryTest() {
+  LargeCommandMemoryTest() {
     holder.session.setLargeMemoryUsage(120 << 20, 86 << 20); // leaves 10 MiB
   }
 

@@ -10,11 +10,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Estimates the wide-area round-trip time (RTT) to the farthest of some nodes, or 0 within a data
- * centre; see {@link RoundTrip#distance}. A request to a leader among them takes at most about
- * twice that time, including the leader's round trip to a majority. Thread-safe, and cheap enough
- * to call for each request.
+ * centre; see {@link RoundTrip#wanRtt}. A request to a leader among them takes at most about twice
+ * that time, including the leader's round trip to a majority. Thread-safe, and cheap enough to call
+ * for each request.
  */
-public final class Distance {
+public final class WanRtt {
   private static final long CACHE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private record Estimate(long nanos, long atNanos) {}
@@ -23,7 +23,7 @@ public final class Distance {
   private final NodeConnections nodes;
   private volatile @Nullable Estimate cached;
 
-  public Distance(Supplier<List<GroupView.Member>> members, NodeConnections nodes) {
+  public WanRtt(Supplier<List<GroupView.Member>> members, NodeConnections nodes) {
     this.members = members;
     this.nodes = nodes;
   }
@@ -35,7 +35,7 @@ public final class Distance {
     }
     long farthest = 0;
     for (GroupView.Member member : members.get()) {
-      farthest = Math.max(farthest, RoundTrip.distance(nodes.to(member.node()).roundTripNanos()));
+      farthest = Math.max(farthest, RoundTrip.wanRtt(nodes.to(member.node()).roundTripNanos()));
     }
     cached = new Estimate(farthest, nowNanos);
     return farthest;

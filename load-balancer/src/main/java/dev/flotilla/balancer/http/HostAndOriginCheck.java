@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *       must therefore come from this server's own pages, or from a client that is not a browser.
  * </ul>
  */
-public final class SiteCheck {
+public final class HostAndOriginCheck {
   /**
    * Domain suffixes that are reserved for private use or cannot be registered (RFC 6761, RFC 6762,
    * RFC 9476).
@@ -48,7 +48,7 @@ public final class SiteCheck {
    *
    * @param hostNames the public names of this server, in lower case
    */
-  public SiteCheck(Set<String> hostNames) {
+  public HostAndOriginCheck(Set<String> hostNames) {
     this.hostNames = hostNames;
   }
 

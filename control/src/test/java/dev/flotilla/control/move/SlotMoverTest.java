@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 /**
  * Which moves the mover chooses, how fast it runs them, and what it says when they cannot go on.
  */
-class MoverTest {
+class SlotMoverTest {
   private final MoveScene scene = new MoveScene(1);
 
   private void fill(String prefix, int keys, int valueBytes) {
@@ -35,7 +35,7 @@ class MoverTest {
   }
 
   private Collection<Move> records() {
-    return scene.cluster.state.moves().values();
+    return scene.cluster.state.slotMoves().values();
   }
 
   private void pass(long seconds) {

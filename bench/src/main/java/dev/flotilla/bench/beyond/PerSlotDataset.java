@@ -23,7 +23,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * The data set of the larger-than-memory benchmark. Every slot has the same number of keys, with
  * nine strings for each hash. Each key holds 1 KiB of incompressible random bytes.
  */
-final class SlotData {
+final class PerSlotDataset {
   static final int VALUE_BYTES = 1_024;
   static final int FIELDS = 4;
   static final int FIELD_BYTES = VALUE_BYTES / FIELDS;
@@ -43,7 +43,7 @@ final class SlotData {
   private final int hashesPerSlot;
 
   /** Creates a data set whose values total at least the given size. */
-  SlotData(long bytes) {
+  PerSlotDataset(long bytes) {
     hashesPerSlot = (int) Math.ceilDiv(bytes, (1L + STRINGS_PER_HASH) * VALUE_BYTES * Slots.COUNT);
     int missing = tags.length;
     for (int number = 0; missing > 0; number++) {

@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * from the newest cluster state, so the desired state may change at any time. The mover stops when
  * its connections and timers stop invoking callbacks.
  */
-public final class Mover {
-  private static final Logger LOG = LoggerFactory.getLogger(Mover.class);
+public final class SlotMover {
+  private static final Logger LOG = LoggerFactory.getLogger(SlotMover.class);
   private static final long MAX_BACKOFF_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
@@ -68,7 +68,7 @@ public final class Mover {
 
   private boolean scheduled;
 
-  public Mover(
+  public SlotMover(
       StateStore store, GroupCalls groups, RouterEnvironment environment, MoveOptions options) {
     this.options = options;
     this.planning = environment.task("moves");
@@ -83,12 +83,12 @@ public final class Mover {
             throttle,
             new MoveRateEstimator(options.settings(), timers::nanoTime, options.wallMillis()),
             new FreezePermit(timers),
-            new GroupSteps(groups, timers, throttle, this::nameOf),
+            new MoveCalls(groups, timers, throttle, this::nameOf),
             records);
   }
 
   private String nameOf(int group) {
-    GroupSpec spec = records.state().specs().get(group);
+    GroupSpec spec = records.state().groupSpecs().get(group);
     return spec == null ? "group " + group : spec.getName();
   }
 
@@ -122,7 +122,7 @@ public final class Mover {
 
   private void plan() {
     ClusterState state = records.state();
-    if (state.level() < Levels.V0_2 || !state.movesAllowed()) {
+    if (state.featureLevel() < Levels.V0_2 || !state.slotMigrationEnabled()) {
       return;
     }
     context.throttle().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
@@ -131,13 +131,13 @@ public final class Mover {
       context.throttle().reset();
       context.rateEstimator().reset();
     }
-    for (int source : state.moves().keySet()) {
+    for (int source : state.slotMoves().keySet()) {
       if (!running.containsKey(source)) {
         records.outgoingMove(source).ifPresent(move -> takeOver(move, misplaced));
       }
     }
     for (int source : misplaced.sources()) {
-      Move last = state.moves().get(source);
+      Move last = state.slotMoves().get(source);
       if (running.size() < options.settings().parallelMoves()
           && !running.containsKey(source)
           && !suspended.contains(source)) {
@@ -179,7 +179,8 @@ public final class Mover {
       int source, @Nullable Move last, SortedMap<Integer, List<Integer>> slotsByTarget) {
     List<Integer> free =
         slotsByTarget.keySet().stream()
-            .filter(target -> running.values().stream().noneMatch(other -> other.occupies(target)))
+            .filter(target ->
+                running.values().stream().noneMatch(other -> other.occupiesTarget(target)))
             .toList();
     if (free.isEmpty()) {
       return;

@@ -10,7 +10,7 @@ import java.util.stream.IntStream;
 /**
  * Starts the servers of a competing system that is configured entirely by command-line arguments.
  */
-public abstract sealed class PlainServers implements Starter {
+public abstract sealed class CompetitorServers implements ServerStarter {
   /**
    * The environment variables that Flotilla's start script also sets, to keep the comparison fair.
    */
@@ -24,7 +24,7 @@ public abstract sealed class PlainServers implements Starter {
    * Creates a starter for {@code count} servers, whose ports begin at the base port plus {@code
    * portOffset}.
    */
-  private PlainServers(int count, int portOffset) {
+  private CompetitorServers(int count, int portOffset) {
     this.count = count;
     this.portOffset = portOffset;
   }
@@ -56,7 +56,7 @@ public abstract sealed class PlainServers implements Starter {
    * A three-member etcd cluster with default settings, except for the storage quota and logging.
    * Writes are synced before they are acknowledged, and reads are linearizable.
    */
-  public static final class Etcd extends PlainServers {
+  public static final class Etcd extends CompetitorServers {
     private static final int MEMBERS = 3;
     private static final int PEER_PORT_OFFSET = 110;
 
@@ -69,7 +69,8 @@ public abstract sealed class PlainServers implements Starter {
 
     @Override
     public String version(BenchEnvironment environment) throws IOException, InterruptedException {
-      return Loopback.firstLine("etcd-server", "etcd", "--version").replace("etcd Version: ", "");
+      return Loopback.firstOutputLine("etcd-server", "etcd", "--version")
+          .replace("etcd Version: ", "");
     }
 
     @Override
@@ -104,7 +105,7 @@ public abstract sealed class PlainServers implements Starter {
    * A single Redis server without replicas, which syncs its append-only file before it replies.
    * Snapshots are off, because that file already holds all data.
    */
-  public static final class Redis extends PlainServers {
+  public static final class Redis extends CompetitorServers {
     public Redis() {
       super(1, 200);
     }
@@ -112,7 +113,7 @@ public abstract sealed class PlainServers implements Starter {
     @Override
     public String version(BenchEnvironment environment) throws IOException, InterruptedException {
       // The output looks like "Redis server v=7.0.15 sha=...".
-      return Loopback.firstLine("redis-server", "redis-server", "--version")
+      return Loopback.firstOutputLine("redis-server", "redis-server", "--version")
           .replaceAll(".*\\bv=(\\S+).*", "$1");
     }
 
@@ -138,7 +139,7 @@ public abstract sealed class PlainServers implements Starter {
   }
 
   /** Three servers of a Java system that has its own build under {@code bench/compare}. */
-  public static final class Java extends PlainServers {
+  public static final class Java extends CompetitorServers {
     public static final Java RHEAKV =
         new Java(
             "rheakv", "dev.flotilla.bench.compare.rheakv.RheaKvServer", "jraft-rheakv-core", 210);

@@ -8,7 +8,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * memory that the connections leave free when it starts, and the reading of large input pauses
  * while it runs. Part of an idle budget is lent to a cache. Thread-safe.
  */
-public final class LargeMemory {
+public final class LargeCommandMemory {
   private final long maxBytes;
 
   /**
@@ -21,7 +21,7 @@ public final class LargeMemory {
   private volatile boolean jobRunning;
   private volatile Runnable reclaim = () -> {};
 
-  public LargeMemory(long maxBytes) {
+  public LargeCommandMemory(long maxBytes) {
     this.maxBytes = maxBytes;
     this.slackBytes = maxBytes / 8;
   }
