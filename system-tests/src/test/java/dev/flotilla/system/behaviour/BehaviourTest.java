@@ -7,6 +7,7 @@ import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.Release;
 import java.io.IOException;
+import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -14,6 +15,7 @@ import java.util.List;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledIfSystemProperty;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -63,13 +65,43 @@ final class BehaviourTest {
 
   private List<String> replay(String recording, List<String> intended) throws Exception {
     List<Answer> released = Answer.lines(recording).stream().map(Answer::parse).toList();
-    List<Answer> today;
-    try (Player player = new Player(temp.resolve("replayed"), BehaviourTest::run);
-        InJvmCluster _ = player.cluster().inThisJvm()) {
-      today = player.play(released.stream().map(Answer::step).toList());
-    }
+    List<Answer> today = play(released.stream().map(Answer::step).toList());
     Files.write(Path.of("target", recording), today.stream().map(Answer::line).toList());
     return new Comparison(Answer.lines("varying.txt"), intended).problems(released, today);
+  }
+
+  /** Scripts may cut a table by column, so a new column may only follow the released ones. */
+  @Test
+  @Timeout(600)
+  void theTablesOfEveryReleaseKeepTheirColumns() throws Exception {
+    List<String> today = Columns.of(play(Answer.lines("tables.txt")));
+
+    try (DirectoryStream<Path> recordings = Files.newDirectoryStream(Answer.FOLDER, "*.jsonl")) {
+      for (Path recording : recordings) {
+        String file = recording.getFileName().toString().replace(".jsonl", "-tables.txt");
+        List<String> released = Answer.lines(file);
+        assertThat(released).as(file).hasSizeGreaterThan(10);
+        assertThat(Columns.broken(released, today))
+            .as("changed tables of %s; this build prints%n%s", file, String.join("\n", today))
+            .isEmpty();
+      }
+    }
+  }
+
+  /** The option {@code -Dflotilla.tables=CHECKOUT} names the built release to record. */
+  @Test
+  @EnabledIfSystemProperty(named = "flotilla.tables", matches = ".+")
+  @Timeout(600)
+  void recordTables() throws Exception {
+    Release release = new Release(Path.of(System.getProperty("flotilla.tables")));
+    new Recorder(release, temp.resolve("recorded")).recordTables();
+  }
+
+  private List<Answer> play(List<String> steps) throws Exception {
+    try (Player player = new Player(temp.resolve("replayed"), BehaviourTest::run);
+        InJvmCluster _ = player.cluster().inThisJvm()) {
+      return player.play(steps);
+    }
   }
 
   private static Player.Printed run(List<String> arguments) {

@@ -124,6 +124,14 @@ final class Player implements AutoCloseable {
         Files.writeString(directory.resolve(words[1]), words[2].replace("\\n", "\n"));
         yield Json.MAPPER.createObjectNode();
       }
+      case "await" ->
+          Awaitility.await(step)
+              .atMost(PATIENCE)
+              .until(
+                  () -> request("GET " + words[1]),
+                  facts ->
+                      facts.path("status").asInt(0) == 404
+                          || !facts.at("/body" + words[2]).isMissingNode());
       default -> request(step);
     };
   }

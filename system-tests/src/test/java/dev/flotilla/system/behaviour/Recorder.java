@@ -8,16 +8,26 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** Records what the processes of a built release answer to {@code steps.txt}. */
+/** A recorder writes down what the processes of a built release answer. */
 record Recorder(Release release, Path directory) {
   /** Writes {@code VERSION.jsonl}. */
   void record() throws IOException, InterruptedException {
+    Files.write(
+        Answer.FOLDER.resolve(release.version() + ".jsonl"),
+        play("steps.txt").stream().map(Answer::line).toList());
+  }
+
+  /** This method writes {@code VERSION-tables.txt}, and no other recording. */
+  void recordTables() throws IOException, InterruptedException {
+    Files.write(
+        Answer.FOLDER.resolve(release.version() + "-tables.txt"), Columns.of(play("tables.txt")));
+  }
+
+  private List<Answer> play(String steps) throws IOException, InterruptedException {
     try (Player player = new Player(directory, this::run);
         ProcessCluster cluster = player.cluster().release(release).processes()) {
       cluster.startAll();
-      Files.write(
-          Answer.FOLDER.resolve(release.version() + ".jsonl"),
-          player.play(Answer.lines("steps.txt")).stream().map(Answer::line).toList());
+      return player.play(Answer.lines(steps));
     }
   }
 
