@@ -7,6 +7,7 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.system.cluster.Release;
 import dev.flotilla.system.cluster.SmallCluster;
 import io.micrometer.common.KeyValue;
 import io.micrometer.core.instrument.Metrics;
@@ -121,6 +122,43 @@ final class OutsideProjectsIT {
 
     assertThat(result.out()).matches("progress: ok\nlist: 40\nwatch: .*old/.*\nstop: ok\n");
     assertThat(result.err()).isEmpty();
+  }
+
+  /** The programs are not compiled again, so their class files must link against the new jar. */
+  @Test
+  void programsCompiledAgainstRelease05RunWithTheNewJar(@TempDir Path folder) throws Exception {
+    Workplace project = new Workplace(folder, Map.of());
+    project.run(
+        THIS_JAVA.resolve("bin/javac"),
+        "-J-XX:TieredStopAtLevel=1",
+        "-proc:none",
+        "-cp",
+        Release.ofFormat6().classPath(),
+        "-d",
+        "classes",
+        PROJECT.resolveSibling("upgrade/EveryOperation.java"),
+        PROJECT.resolve("Transfer.java"));
+
+    assertThat(runCompiled(project, "EveryOperation", "check compiled/\nnumbered compiled\n"))
+        .startsWith("check compiled/: ok\nnumbered compiled: ok [");
+    assertThat(runCompiled(project, "Transfer", "")).isEqualTo("10 = 7 + 3\n");
+  }
+
+  private static String runCompiled(Workplace project, String program, String input)
+      throws Exception {
+    try (Workplace.Running running =
+        project.start(
+            THIS_JAVA.resolve("bin/java"),
+            "-XX:TieredStopAtLevel=1",
+            "-cp",
+            "classes" + File.pathSeparator + twoJars(),
+            program,
+            cluster.node)) {
+      running.process().outputWriter().append(input).close();
+      Workplace.Result result = running.await();
+      assertThat(result.exitCode()).as("%s: %s", program, result).isZero();
+      return result.out();
+    }
   }
 
   /** The jar has its own gRPC and Netty, which find their parts for TLS by name. */
