@@ -1,5 +1,8 @@
 package dev.flotilla.system.upgrade;
 
+import static dev.flotilla.system.upgrade.RedisOrders.array;
+import static dev.flotilla.system.upgrade.RedisOrders.bulk;
+import static dev.flotilla.system.upgrade.RedisOrders.joined;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.testing.RespSocket;
@@ -14,6 +17,8 @@ import org.awaitility.Awaitility;
  * so each release must go on with what the other has written.
  */
 final class RedisCollections {
+  static final int KEYS = 6;
+
   /** So long that a few elements no longer fit into the record of their key. */
   private static final String PADDING = "x".repeat(3_000);
 
@@ -43,18 +48,29 @@ final class RedisCollections {
       }
       assertThat(redis.call("EXEC")).isEqualTo("*3 :1 :1 :1");
 
-      for (String read :
-          List.of(
-              "XRANGE stream - +",
-              "LRANGE list 0 -1",
-              "HVALS hash",
-              "SMEMBERS set",
-              "ZRANGE sorted 0 -1")) {
-        assertThat(redis.call(read))
-            .as(read)
-            .startsWith("*" + size + " ")
-            .contains(" 1" + PADDING, " " + element);
-      }
+    }
+    assertHolds(port, size);
+  }
+
+  int size() {
+    return size;
+  }
+
+  /** Each key at this port must have exactly its first {@code count} elements. */
+  void assertHolds(int at, int count) throws IOException {
+    try (RespSocket redis = new RespSocket(new Socket(), at)) {
+      assertThat(redis.call(logIn)).isEqualTo("+OK");
+      String all = array(count, n -> bulk(n + PADDING));
+      assertThat(redis.call("GET text")).isEqualTo(bulk(PADDING.repeat(count)));
+      assertThat(redis.call("LRANGE list 0 -1")).isEqualTo(all);
+      assertThat(redis.call("ZRANGE sorted 0 -1")).isEqualTo(all);
+      assertThat(redis.call("HLEN hash")).isEqualTo(":" + count);
+      assertThat(redis.call("HMGET hash " + joined(count, n -> "field" + n))).isEqualTo(all);
+      assertThat(redis.call("SMEMBERS set").split(" ", -1))
+          .containsExactlyInAnyOrder(all.split(" ", -1));
+      assertThat(redis.call("XRANGE stream - +"))
+          .isEqualTo(
+              array(count, n -> "*2 " + bulk(n + "-1") + " *2 $5 field " + bulk(n + PADDING)));
     }
   }
 

@@ -36,6 +36,9 @@ final class RedisOrders implements AutoCloseable {
       return 1\
       """;
 
+  /** The script fills this number of collections, besides one key for each order. */
+  static final int COLLECTIONS = 5;
+
   private static final int PAUSE_MILLIS = 50;
 
   private final int port;
@@ -134,15 +137,15 @@ final class RedisOrders implements AutoCloseable {
     }
   }
 
-  private static String array(int count, IntFunction<String> element) {
+  static String array(int count, IntFunction<String> element) {
     return "*" + count + " " + joined(count, element);
   }
 
-  private static String joined(int count, IntFunction<String> element) {
+  static String joined(int count, IntFunction<String> element) {
     return IntStream.rangeClosed(1, count).mapToObj(element).collect(Collectors.joining(" "));
   }
 
-  private static String bulk(Object value) {
+  static String bulk(Object value) {
     return "$" + value.toString().length() + " " + value;
   }
 

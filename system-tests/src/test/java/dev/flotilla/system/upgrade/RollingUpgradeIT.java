@@ -35,6 +35,7 @@ final class RollingUpgradeIT {
   @TempDir Path temp;
   @AutoClose private UpgradedCluster cluster;
   @AutoClose private RedisOrders orders;
+  private RedisCollections collections;
 
   @Test
   void fromRelease05ForwardBackForwardAndFinalize() throws Exception {
@@ -48,8 +49,8 @@ final class RollingUpgradeIT {
 
   /**
    * From level 5 on, transactions and Redis's commands work with a balancer of either release on
-   * nodes of either, and all that they leave can be used after going back. At the end, every order
-   * of a Redis client is read, also from each backup of the earlier release.
+   * nodes of either, and all that they leave can be used after going back. At the end, every key is
+   * compared, also in each backup of the earlier release.
    */
   private void upgradeUnderRedisClients(Release old, String version, String level)
       throws Exception {
@@ -59,7 +60,7 @@ final class RollingUpgradeIT {
     String token = addUser();
     String url = "http://" + cluster.balancerAddress();
     int port = cluster.config().balancer().redis().listen().port();
-    var redis = new RedisCollections(port, "ann", token);
+    collections = new RedisCollections(port, "ann", token);
     orders = new RedisOrders(port, "ann", token);
     List<Backup> backups = new ArrayList<>();
     try (ClientApplication oldDirect = everyOperation(old, cluster.grpcAddress(1));
@@ -74,7 +75,7 @@ final class RollingUpgradeIT {
       ThrowingConsumer<String> assertAllWorks =
           stage -> {
             http.awaitBalancer();
-            redis.growAndCheck();
+            collections.growAndCheck();
             orders.awaitProgress();
             transactions.assertWorks();
             retries.beginAndRepeatAll(stage);
@@ -116,29 +117,51 @@ final class RollingUpgradeIT {
       finalizeUpgrade();
       assertAllWorks.accept("finalized");
     }
+    PlainKeys finalized = PlainKeys.read(cluster.grpcAddress(1));
     cluster.stopLoad();
     int stored = orders.stop();
-    assertThat(orders.readAll(port)).isEqualTo(stored);
+    assertThat(readRedisKeys(port, token, collections.size())).isEqualTo(stored);
+    finalized.assertBetween(backups.getFirst().after().keys(), PlainKeys.read(cluster.grpcAddress(1)));
     assertEndsWholeAndRefuses(old);
     cluster.processes().forEach(ServerProcess::kill);
     for (Backup backup : backups) {
-      assertRestores(backup);
+      assertRestores(backup, token);
     }
   }
 
-  /** A backup under load, and how many orders it must and may have. */
-  private record Backup(Path target, int fewestOrders, int mostOrders) {}
+  /** This method compares every key of a Redis port, and returns the number of orders. */
+  private int readRedisKeys(int port, String token, int elements) throws IOException {
+    int count = orders.readAll(port);
+    collections.assertHolds(port, elements);
+    try (RespSocket redis = new RespSocket(new Socket(), port)) {
+      assertThat(redis.call("AUTH ann " + token)).isEqualTo("+OK");
+      assertThat(redis.call("KEYS *"))
+          .startsWith("*" + (count + RedisOrders.COLLECTIONS + RedisCollections.KEYS) + " ");
+    }
+    return count;
+  }
+
+  /** The contents are the number of orders, the size of each collection, and the other keys. */
+  private record Contents(int orders, int elements, PlainKeys keys) {}
+
+  /** A backup under load must lie between the cluster's contents before and after it. */
+  private record Backup(Path target, Contents before, Contents after) {}
+
+  private Contents contents() {
+    return new Contents(
+        orders.awaitProgress(), collections.size(), PlainKeys.read(cluster.grpcAddress(1)));
+  }
 
   private Backup backUp(Release release, String name) throws Exception {
     Path target = temp.resolve("backup-" + name);
-    int before = orders.awaitProgress();
+    Contents before = contents();
     Release.Ran ran =
         release.run("backup", "create", target.toString(), "-c", cluster.file().toString());
     assertThat(ran.exitCode()).as(ran.output()).isZero();
-    return new Backup(target, before, orders.awaitProgress());
+    return new Backup(target, before, contents());
   }
 
-  private void assertRestores(Backup backup) throws IOException {
+  private void assertRestores(Backup backup, String token) throws IOException {
     ClusterBuilder builder =
         ClusterBuilder.in(Files.createTempDirectory(temp, "restored"))
             .named("upgraded")
@@ -152,8 +175,11 @@ final class RollingUpgradeIT {
       assertThat(run.run("restore", backup.target().toString(), "--open", "-c", file))
           .as(run::err)
           .isZero();
-      assertThat(orders.readAll(restored.config().balancer().redis().listen().port()))
-          .isBetween(backup.fewestOrders(), backup.mostOrders());
+      int port = restored.config().balancer().redis().listen().port();
+      assertThat(readRedisKeys(port, token, backup.before().elements()))
+          .isBetween(backup.before().orders(), backup.after().orders());
+      PlainKeys.read(restored.config().node(1).grpcAddress())
+          .assertBetween(backup.before().keys(), backup.after().keys());
     }
   }
 
