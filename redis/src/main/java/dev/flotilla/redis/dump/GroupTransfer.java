@@ -102,8 +102,7 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
    */
   private static boolean stillExists(StreamGroups groups, Group group) {
     Group current = groups.find(group.name());
-    return current != null
-        && current.readGroupOrConsumerNumber() == group.readGroupOrConsumerNumber();
+    return current != null && current.number() == group.number();
   }
 
   /**

@@ -36,16 +36,15 @@ public final class StreamGroups {
   /**
    * A consumer group.
    *
-   * @param readGroupOrConsumerNumber the identifier that prefixes the tree keys of the group's
-   *     consumers and pending entries
+   * @param number the identifier that prefixes the tree keys of the group's consumers and pending
+   *     entries
    * @param lastId the ID of the last entry delivered to the group
    * @param entriesRead how many of the entries ever added have an ID up to {@code lastId}, or
    *     {@link #UNKNOWN}
    */
-  public record Group(
-      ByteString name, long readGroupOrConsumerNumber, Id lastId, long entriesRead) {
+  public record Group(ByteString name, long number, Id lastId, long entriesRead) {
     public Group withPosition(Id id, long read) {
-      return new Group(name, readGroupOrConsumerNumber, id, read);
+      return new Group(name, number, id, read);
     }
   }
 
@@ -115,8 +114,7 @@ public final class StreamGroups {
   public void update(Group group) {
     ByteBuffer rest = ByteBuffer.allocate(3 * Long.BYTES);
     rest.put(TreeStream.key(group.lastId)).putLong(group.entriesRead);
-    groups.put(
-        group.name.toByteArray(), KeyedTree.key(rest.array(), group.readGroupOrConsumerNumber));
+    groups.put(group.name.toByteArray(), KeyedTree.key(rest.array(), group.number));
   }
 
   /**
@@ -125,8 +123,8 @@ public final class StreamGroups {
    */
   public void destroy(Group group) {
     groups.remove(group.name.toByteArray());
-    if (!removeContent(group.readGroupOrConsumerNumber, MAX_REMOVED_ON_DESTROY)) {
-      destroyed.put(KeyedTree.key(group.readGroupOrConsumerNumber), PageBytes.EMPTY);
+    if (!removeContent(group.number, MAX_REMOVED_ON_DESTROY)) {
+      destroyed.put(KeyedTree.key(group.number), PageBytes.EMPTY);
     }
   }
 
@@ -152,11 +150,11 @@ public final class StreamGroups {
   }
 
   public GroupConsumers consumers(Group group) {
-    return new GroupConsumers(this, group.readGroupOrConsumerNumber);
+    return new GroupConsumers(this, group.number);
   }
 
   public PendingEntries pending(Group group) {
-    return new PendingEntries(this, group.readGroupOrConsumerNumber);
+    return new PendingEntries(this, group.number);
   }
 
   long allocateNumber(ByteString name) {

@@ -5,11 +5,11 @@ import java.util.stream.Stream;
 
 /** Roll calls, the journal, caches, guesses, and reads that may be a moment old. */
 final class CacheMutants {
-  private static final String PUBLISH = "presence.publish();";
+  private static final String PUBLISH = "rollCalls.publish();";
   private static final String END_OF_PASS = "applyQueue.submitReads(term);";
-  private static final String IS_DUE = "record.isDue(view.groupMillis()) ||";
-  private static final String REMEMBER = "stamp, RecordCache.Standing.GUESS, record);";
-  private static final String REMEMBER_AS_FILLED = "stamp, RecordCache.Standing.FILLED, record);";
+  private static final String IS_DUE = "record.isExpired(groupCache.groupMillis()) ||";
+  private static final String REMEMBER = "fillNumber, RecordCache.State.SPECULATIVE, record);";
+  private static final String REMEMBER_AS_FILLED = "fillNumber, RecordCache.State.FILLED, record);";
 
   private CacheMutants() {}
 
@@ -173,7 +173,7 @@ final class CacheMutants {
                   if (result instanceof KvAnswer.Found it) {
                     var record = new CachedRecord(ValueType.VALUE_TYPE_STRING, it.value(),
                         it.revision(), it.changeRevision(), it.expiresAtMillis(), false);
-                    filled.runOnLoop(cache -> cache.remember(read.key(), record));
+                    filled.runOnLoop(cache -> cache.putSpeculative(read.key(), record));
                   }
                   answer.complete(result);
                 }

@@ -14,7 +14,7 @@ final class FieldExpiryMutants {
             .edit(
                 "JobTrace",
                 "if (isWanted ||",
-                "key.checked &= !trace.hasExpiredFields; if (isWanted ||"),
+                "key.needsValidation &= !trace.hasExpiredFields; if (isWanted ||"),
         of("expired-fields-counted", "HLEN counts fields that have expired")
             .edit("ExpiringFields", "Math.max(0, byName.size() - expiredCount)", "byName.size()"),
         of("expired-fields-read", "reads ignore the watermark")

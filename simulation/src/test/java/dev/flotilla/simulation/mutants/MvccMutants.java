@@ -27,7 +27,7 @@ final class MvccMutants {
                 "Transactions",
                 "boolean succeeded = comparisonResults.remove();",
                 "boolean succeeded = comparisonResults.remove() &&"
-                    + " txn.getCompareList().stream().allMatch(this::holds);"),
+                    + " txn.getCompareList().stream().allMatch(this::matches);"),
         of("repeated-transaction-takes-effect-again", "numbered commands are not looked up")
             .edit(
                 "MvccCommandExecutor",

@@ -69,7 +69,7 @@ final class RedisMutants {
                 var none = new dev.flotilla.kv.record.DataRecord.PartsId(0, 0);
                 for (int slot : incoming.slots().stream().toArray()) {
                   List<byte[]> parts = new java.util.ArrayList<>();
-                  state.scanArea(
+                  state.scanWithinPrefix(
                       KeyCodec.part(slot, none, 0),
                       KeyCodec.garbage(slot, none),
                       (key, value) -> parts.add(key));

@@ -65,9 +65,9 @@ final class ReplicationMutants {
             .in(Focus.TAILS)
             .edit(
                 "FollowerHandler",
-                "return true; // duplicate: must not truncate the entries that follow (H21)",
-                "if (known == 0 || index - 1 <= Math.max(baseIndex,"
-                    + " replica.commitment.index())) { return true; } known--; index--;"),
+                "return true; // duplicate: must not truncate the entries that follow (hazard H21)",
+                "if (alreadyStored == 0 || index - 1 <= Math.max(baseIndex,"
+                    + " replica.commitment.index())) { return true; } alreadyStored--; index--;"),
         Mutant.of(
                 "logs-not-compared",
                 "thesis 3.5",

@@ -7,7 +7,7 @@ import java.util.stream.Stream;
 final class SiteMutants {
   private static final int SEEDS = 6;
   private static final String PREFER_BRAKES =
-      "brakes.readyToLead(group, to).or(() -> brakes.transferPause(group, to))";
+      "limits.checkReadyToLead(group, to).or(() -> limits.checkPauseAfterTransfer(group, to))";
 
   private SiteMutants() {}
 
@@ -55,9 +55,15 @@ final class SiteMutants {
                 Focus.FIRST_SITE_PAUSED)
             .edit("Planner", "leaders.moveToPreferredSite();", ""),
         braked(
-            "prefer-waits-for-silent-nodes", "a silent third of the nodes", "brakes.automatic()"),
-        braked("prefer-waits-for-repairs", "a missing voter", "Brakes.complete(group)"),
-        braked("prefer-waits-for-the-cooldown", "the cooldown", "brakes.leaderCooldown(group)"),
+            "prefer-waits-for-silent-nodes",
+            "a silent third of the nodes",
+            "limits.checkAutomaticStepsAllowed()"),
+        braked(
+            "prefer-waits-for-repairs",
+            "a missing voter",
+            "SafetyLimits.checkAllMembersVoting(group)"),
+        braked(
+            "prefer-waits-for-the-cooldown", "the cooldown", "limits.checkLeaderCooldown(group)"),
         of(
                 "site-leads-as-soon-as-it-is-back",
                 "a site that was cut off gets the leaders at once",

@@ -80,8 +80,8 @@ final class TxnMutants {
                   for (Command op : command.getPrepare().getPart().getOpsList()) {
                     if (op.hasPut() && prepared.getStatus() == Status.STATUS_OK) {
                       int slot = Slots.of(op.getPut().getKey());
-                      byte[] key = KeyCodec.data(slot, op.getPut().getKey());
-                      state.history().put(key, state.revision(slot), op.getPut().getValue());
+                      byte[] key = KeyCodec.dataKey(slot, op.getPut().getKey());
+                      state.watchHistory().put(key, state.revision(slot), op.getPut().getValue());
                     }
                   }
                   yield prepared;
@@ -156,7 +156,7 @@ final class TxnMutants {
             .edit(
                 "QueryExecutor",
                 "if (lock != null && mustWaitFor(",
-                "if (lock != null && lock.isDue(nowMillis) && mustWaitFor("),
+                "if (lock != null && lock.isPastExpiry(nowMillis) && mustWaitFor("),
         late("read-passes-its-lock", "read_passes_only_later_locks", "a read waits only once")
             .edit(
                 "KeyLock",

@@ -21,7 +21,8 @@ record PlainKeys(Map<String, String> values) {
           client
               .scan(Request.scan("").withValues())
               .filter(key -> !key.text().startsWith("redis/"))
-              .collect(toMap(StoredKey::text, key -> new String(key.value().orElseThrow(), UTF_8))));
+              .collect(
+                  toMap(StoredKey::text, key -> new String(key.value().orElseThrow(), UTF_8))));
     }
   }
 

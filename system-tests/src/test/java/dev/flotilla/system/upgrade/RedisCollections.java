@@ -47,7 +47,6 @@ final class RedisCollections {
         assertThat(redis.call(command + " " + element)).isEqualTo("+QUEUED");
       }
       assertThat(redis.call("EXEC")).isEqualTo("*3 :1 :1 :1");
-
     }
     assertHolds(port, size);
   }

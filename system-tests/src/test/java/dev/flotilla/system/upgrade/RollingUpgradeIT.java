@@ -121,7 +121,8 @@ final class RollingUpgradeIT {
     cluster.stopLoad();
     int stored = orders.stop();
     assertThat(readRedisKeys(port, token, collections.size())).isEqualTo(stored);
-    finalized.assertBetween(backups.getFirst().after().keys(), PlainKeys.read(cluster.grpcAddress(1)));
+    finalized.assertBetween(
+        backups.getFirst().after().keys(), PlainKeys.read(cluster.grpcAddress(1)));
     assertEndsWholeAndRefuses(old);
     cluster.processes().forEach(ServerProcess::kill);
     for (Backup backup : backups) {

@@ -112,11 +112,11 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   /** Encodes a command with its client id and sequence number. */
-  static ByteString encodeWithIdentity(Command.Builder isWrite, @Nullable CallerIdentity identity) {
+  static ByteString encodeWithIdentity(Command.Builder command, @Nullable CallerIdentity identity) {
     if (identity == null) {
       throw new IllegalArgumentException("a command without an identity could not be retried");
     }
-    return identity.writeTo(isWrite).build().toByteString();
+    return identity.writeTo(command).build().toByteString();
   }
 
   /**
