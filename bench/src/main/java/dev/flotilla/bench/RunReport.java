@@ -14,16 +14,19 @@ import org.HdrHistogram.Histogram;
  * fields must not change.
  *
  * <p>{@code format} is 2, and {@code rows} are in the order of measurement. With {@code
- * --utilization}, each row is followed by an open-loop row, and {@code pace} and {@code rate}
- * describe the first of the two. A row's {@code operations}, {@code perSecond} and {@code
- * latencyMicros} count successes only. {@code operationsByGroup} uses group 0 if the protocol does
- * not report the group. {@code failures} are grouped by {@code code}, with the {@code outcome}
- * {@code NOT_APPLIED}, {@code UNKNOWN} or {@code WRONG}. {@code conflicts} are conditional writes
- * that lost a race, and {@code reconnects} includes those during loading and warm-up.
+ * --utilization}, each row is followed by an open-loop row at that fraction of its throughput, and
+ * {@code pace} and {@code rate} describe the first of the two. A row's {@code operations}, {@code
+ * perSecond} (the count in each second) and {@code latencyMicros} count successes only. {@code
+ * operationsByGroup} uses group 0 if the protocol does not report the group. {@code failures} are
+ * grouped by {@code code}, with the {@code outcome} {@code NOT_APPLIED}, {@code UNKNOWN} or {@code
+ * WRONG} (an incorrect response). {@code conflicts} are conditional writes that lost a race, and
+ * {@code reconnects} includes those during loading and warm-up.
  *
  * @param target the balancer's host:port, or the cluster's id
  * @param pace the arrival process: {@code closed} (closed loop), {@code fixed} or {@code poisson}
  * @param rate the operations scheduled per second, or 0 in a closed loop
+ * @param measureSeconds the requested duration of each row, whose {@code measuredSeconds} is the
+ *     actual duration
  */
 record RunReport(
     int format,

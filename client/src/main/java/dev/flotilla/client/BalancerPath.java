@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The client's connection mode that sends each request through a balancer, which enforces the
  * caller's permissions and limits, instead of directly to the nodes. The same connection serves the
- * sharded keys and the etcd-style keyspaces.
+ * sharded keys (spread over the groups by slot) and the keyspaces (etcd-style MVCC stores, each in
+ * one group).
  */
 record BalancerPath(Balancers balancers, BalancerService service) implements ClusterPath {
 

@@ -44,8 +44,8 @@ final class BufferedKey {
 
   void recordRead(Optional<StoredValue> value) {
     stored = value;
-    // The change revision rises with every change of the value or the TTL, and is 0 for an absent
-    // key.
+    // Unlike the plain revision, the change revision also rises when only the TTL changes. It is 0
+    // for an absent key.
     unchanged = Conditions.changeRevisionIs(value.map(StoredValue::changeRevision).orElse(0L));
   }
 

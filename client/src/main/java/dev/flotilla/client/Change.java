@@ -25,8 +25,9 @@ public sealed interface Change {
   String key();
 
   /**
-   * The revision of the change. In a {@link Keyspace} (an etcd-style set of keys), all changes of
-   * one transaction, or of one expired lease, have the same revision. In a {@link ShardedWatch}, an
+   * The revision of the change. In a {@link Keyspace} (an etcd-style set of keys in one Raft
+   * group), all changes of one transaction, or of one expired lease, have the same revision. In a
+   * {@link ShardedWatch} (a watch on the ordinary keys, which are spread over the groups), an
    * expiry carries the revision of the value that expired.
    *
    * {@snippet :

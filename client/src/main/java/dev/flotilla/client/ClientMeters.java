@@ -81,6 +81,7 @@ final class ClientMeters implements RouterEvents {
     record(op, response, durationNanos);
   }
 
+  /** Records a request that was rejected without being sent. */
   @Override
   public void refused(Op op, KvAnswer.Failed response) {
     record(op, response, 0);

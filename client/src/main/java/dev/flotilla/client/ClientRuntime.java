@@ -178,7 +178,7 @@ final class ClientRuntime implements AutoCloseable {
     return failOnClose(request.isWrite(), answer, answer::complete);
   }
 
-  /** Starts requests together, so that their writes can share commands. */
+  /** Starts requests together, so that their writes can be batched into shared Raft commands. */
   List<CompletableFuture<KvAnswer>> executeAll(List<KvRequest> requests, CallOptions options) {
     // An identity is a caller-supplied client id and sequence number for deduplication. The numbers
     // follow the positions in the list, so such writes start one by one, in order with the reads.
@@ -292,7 +292,7 @@ final class ClientRuntime implements AutoCloseable {
   }
 
   /**
-   * Returns the position of a watch on sharded keys that begins now.
+   * Returns the position (one log index per group) of a watch on sharded keys that begins now.
    *
    * @throws NotAppliedException when a group did not answer in time
    */
@@ -305,7 +305,7 @@ final class ClientRuntime implements AutoCloseable {
     return position.join().orElseThrow();
   }
 
-  /** See {@link FlotillaClient#deletePrefix}. */
+  /** Deletes the sharded keys of a range, one page of keys per step, and returns their number. */
   long delete(KeyInterval keys, CallOptions options) {
     if (options.identity() != null) {
       throw new NotAppliedException(
@@ -343,7 +343,10 @@ final class ClientRuntime implements AutoCloseable {
             Optional.of(KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, false, message)));
   }
 
-  /** See {@link FlotillaClient#transact}. */
+  /**
+   * Returns the loop that runs the caller's transaction function for {@link
+   * FlotillaClient#transact}, and reruns it after a conflict.
+   */
   TransactionLoop transactions(CallOptions options) {
     if (options.identity() != null) {
       throw new NotAppliedException(
@@ -362,7 +365,8 @@ final class ClientRuntime implements AutoCloseable {
 
   private KvAnswer await(KvRequest request, CallOptions options, RequestTracer requestTracer) {
     checkMayBlock();
-    // An interrupted thread would send its commit, and could not wait for the outcome.
+    // Send nothing if interrupted, because the thread could not await the outcome of a
+    // transaction's commit.
     if (Thread.currentThread().isInterrupted()) {
       return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "interrupted");
     }
@@ -401,7 +405,7 @@ final class ClientRuntime implements AutoCloseable {
                 : new Outcome.NotApplied<>(Outcome.Reason.UNAVAILABLE, message));
   }
 
-  /** Sends a request to an ordered keyspace and waits for the answer. */
+  /** Sends a request to a keyspace and waits for the response. */
   MvccAnswer await(MvccRequest request, CallOptions options) {
     checkMayBlock();
     boolean isWrite = request instanceof MvccRequest.Execute;

@@ -9,9 +9,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request that takes effect only if its conditions and bounds hold. When one does not, {@link
- * FlotillaClient#execute(Conditional)} returns an empty {@code Optional}, and {@link
- * FlotillaClient#submit} completes with {@link Outcome.Reason#CONDITION}.
+ * A request that takes effect only if its conditions hold, such as an expected revision or the
+ * bounds of a counter. When one does not, {@link FlotillaClient#execute(Conditional)} returns an
+ * empty {@code Optional}, and {@link FlotillaClient#submit} completes with {@link
+ * Outcome.Reason#CONDITION}.
  */
 public final class Conditional<T> extends Request<T> {
   /**

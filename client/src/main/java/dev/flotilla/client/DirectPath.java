@@ -124,6 +124,10 @@ final class DirectPath implements ClusterPath {
     return router;
   }
 
+  /**
+   * Returns the service for keyspaces: etcd-compatible stores, each in one group, that are separate
+   * from the sharded keys.
+   */
   @Override
   public MvccService keyspaces() {
     return router;
@@ -147,8 +151,8 @@ final class DirectPath implements ClusterPath {
   @Override
   public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options) {
-    // Queries every group for its log position, until all responses match one version of the slot
-    // table.
+    // Queries every group for its log position, until all responses have the same epoch (version of
+    // the slot table).
     EpochRound<MvccAnswer> round = watches.queryPositions(options, /* retryFailures= */ false);
     CompletableFuture<Outcome<WatchPosition>> position =
         round.result().thenApply(DirectPath::currentWatchPosition);
@@ -168,8 +172,8 @@ final class DirectPath implements ClusterPath {
   @Override
   public CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options) {
-    // There is no balancer to check permissions, so this only sends the audit record to the nodes.
-    // The record names the time to which a backup can be restored to undo the deletion.
+    // There is no balancer to check permissions, so this only reports the prefix deletion to the
+    // nodes' audit logs, with the time to which a backup can be restored to undo it.
     long atMillis = MassDeletions.restorePoint(System.currentTimeMillis());
     return deletions
         .report(MassDeletions.ofPrefix(prefix).setAtMillis(atMillis).build())

@@ -84,7 +84,7 @@ final class KeyspaceCalls {
     return runtime.execute(new MvccRequest.Execute(group, command.build()), options);
   }
 
-  /** Sends a linearizable query that has no minimum log index and whose response is small. */
+  /** Sends a linearizable query whose response is expected to be small. */
   CompletableFuture<MvccAnswer> submit(Query query) {
     return runtime.execute(
         new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);

@@ -6,7 +6,9 @@ import dev.flotilla.proto.mvcc.v1.KeyValue;
 import dev.flotilla.proto.operation.ValueTypes;
 
 /**
- * A key of a {@link Keyspace} (an etcd-compatible MVCC store) and its value, as of one revision.
+ * A key and its value, as of one revision. An entry comes either from a {@link Keyspace} (an
+ * etcd-compatible MVCC store), or from a {@link ShardedWatch}, which reports changes to the
+ * cluster's ordinary sharded keys, including those written through the Redis API.
  *
  * {@snippet :
  * for (KeyspaceEntry entry : client.keyspace().list("config/")) {
@@ -89,7 +91,7 @@ public final class KeyspaceEntry {
   }
 
   /**
-   * Returns the keyspace's revision when the value was written.
+   * Returns the revision at which the value was written.
    *
    * {@snippet :
    * long modified = client.keyspace().get("config/limit").orElseThrow().revision();
@@ -101,6 +103,7 @@ public final class KeyspaceEntry {
 
   /**
    * Returns the keyspace's revision when the key was created, or created again after a delete.
+   * Returns 0 for an entry of a {@link ShardedWatch}.
    *
    * {@snippet :
    * long created = client.keyspace().get("config/limit").orElseThrow().createRevision();

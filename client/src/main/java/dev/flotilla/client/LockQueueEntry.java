@@ -33,8 +33,8 @@ final class LockQueueEntry implements AutoCloseable {
   private LockQueueEntry(KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl) {
     this.calls = calls;
     this.lease = Lease.grant(calls, ttl);
-    // The predicate tests whether an existing key already held the lock, which is impossible with a
-    // new lease.
+    // The predicate tells whether a key left by an earlier attempt with the same lease had acquired
+    // the lock. A new lease has no such key.
     this.contender = new Contender(name, value, lease.id(), ignored -> false);
   }
 

@@ -11,8 +11,8 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers the events that a {@link KeyWatch} delivers until {@link ShardedWatch#next} takes them,
- * and applies backpressure when full. Thread-safe.
+ * Buffers the key changes that a {@link KeyWatch} reads from the cluster until the application
+ * polls them with {@link ShardedWatch#next}, and applies backpressure when full. Thread-safe.
  */
 final class PendingChanges implements KeyWatch.Listener {
   /** A watch that is not polled for this long stops reading, so it need not be closed. */

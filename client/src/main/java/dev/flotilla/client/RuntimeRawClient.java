@@ -31,6 +31,10 @@ final class RuntimeRawClient extends RawClient {
     return runtime.executeAll(requests, options);
   }
 
+  /**
+   * Returns whether {@link #sendAll} may put several writes into one log entry. This depends on the
+   * client's path (its transport, either direct or through balancers).
+   */
   @Override
   public boolean combinesWrites() {
     return runtime.path.shardedKeys().combinesWrites(options);

@@ -13,10 +13,10 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Watches sharded keys. Delivers each change of a key once and in order, including deletes and
- * expiry, also when the key moves to another group. Changes of different keys may be reordered.
- * Closing is optional, because the watch stops polling the cluster when {@link #next} is no longer
- * called. Not thread-safe.
+ * Watches sharded keys (those that are spread over the Raft groups by slot). Delivers each change
+ * of a key once and in order, including deletes and expiry, also when the key moves to another
+ * group. Changes of different keys may be reordered. Closing is optional, because the watch stops
+ * polling the cluster when {@link #next} is no longer called. Not thread-safe.
  *
  * {@snippet :
  * ShardedWatch watch = client.watch("user:");
@@ -108,6 +108,7 @@ public final class ShardedWatch implements AutoCloseable {
     Subscription current = subscription;
     if (current == null) {
       PendingChanges buffer = new PendingChanges(position, System::nanoTime);
+      // The path is the client's transport: directly to the nodes, or through balancers.
       current = new Subscription(runtime.path.watch(keys, position, buffer), buffer);
       subscription = current;
     }
@@ -133,8 +134,8 @@ public final class ShardedWatch implements AutoCloseable {
   }
 
   /**
-   * Converts an event. In a sharded group, the event's mod revision is a log index, and its version
-   * field holds the key's revision.
+   * Converts an event from etcd's format. For a sharded key, the event's mod revision is a log
+   * index, and its version field holds the key's revision.
    */
   private static Change toChange(Event event) {
     KeyValue kv = event.getKv();

@@ -58,8 +58,8 @@ public final class StoredKey {
 
   /**
    * Returns {@code string}, or for a Redis collection {@code hash}, {@code list}, {@code set},
-   * {@code zset} or {@code stream}. This client can replace, delete and touch a collection, but not
-   * read it.
+   * {@code zset} or {@code stream}. This client can replace or delete a collection and set its TTL,
+   * but not read it.
    *
    * {@snippet :
    * long hashes = client.scan("redis/").filter(key -> key.type().equals("hash")).count();
@@ -81,8 +81,8 @@ public final class StoredKey {
   }
 
   /**
-   * Returns the total size of the name, the value and a collection's sub-records, as {@code
-   * flotilla du} counts it. A node or balancer of release 0.4 reports 0 for a collection.
+   * Returns the total size of the name, the value and the pages that store a collection's elements,
+   * as {@code flotilla du} counts it. A node or balancer of release 0.4 reports 0 for a collection.
    *
    * {@snippet :
    * long total = client.scan("redis/0/").mapToLong(StoredKey::storedBytes).sum();
@@ -107,7 +107,8 @@ public final class StoredKey {
   }
 
   /**
-   * Returns the expiry time on the cluster's clock, or empty if the key never expires.
+   * Returns the expiry time according to the servers' clocks, not this client's, or empty if the
+   * key never expires.
    *
    * {@snippet :
    * long expiring = client.scan("session:").filter(key -> key.expiresAt().isPresent()).count();

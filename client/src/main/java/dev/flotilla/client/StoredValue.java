@@ -55,8 +55,8 @@ public final class StoredValue {
 
   /**
    * Returns the value as a number, or empty if it is not one. Programs rely on reading every
-   * spelling that {@link Long#parseLong(String)} accepts, such as {@code +5}, although replicas
-   * refuse to add to some of them.
+   * spelling that {@link Long#parseLong(String)} accepts, such as {@code +5}, although the server's
+   * increment operation rejects some of them.
    */
   OptionalLong asCounter() {
     try {
@@ -89,8 +89,9 @@ public final class StoredValue {
   }
 
   /**
-   * Returns the key's revision, which grows with every write of the key, including deletes. Use it
-   * for {@link Request.Put#ifRevision} or as a fencing token.
+   * Returns the key's revision, which grows with every write of the key, including deletes, but not
+   * when only the time to live changes. Use it for {@link Request.Put#ifRevision} or as a fencing
+   * token.
    *
    * {@snippet :
    * long revision = client.get("user:1").orElseThrow().revision();

@@ -138,8 +138,8 @@ public final class Transaction {
    * });
    * }
    *
-   * @throws IllegalArgumentException when the request reads, or has a condition or bounds. Read the
-   *     key and test it in the function instead
+   * @throws IllegalArgumentException when the request reads, or has a condition or bounds on a
+   *     counter's sum. Read the key and test it in the function instead
    */
   public void write(Request<?> write) {
     boolean plain =

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The retry loop of optimistic concurrency control behind {@link FlotillaClient#transact}. Runs the
  * user's function until its read set passes validation. A run is one attempt, which {@link
- * TransactionRun#finish} validates and, if its argument is true, commits.
+ * TransactionRun#end} closes to further reads and writes, and which {@link TransactionRun#finish}
+ * then validates and, if its argument is true, commits.
  *
  * @param cluster sends a request and waits for the response. Each request gets the full timeout,
  *     because a commit with only the remaining time could time out with an unknown outcome

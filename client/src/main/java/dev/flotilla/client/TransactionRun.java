@@ -47,6 +47,7 @@ final class TransactionRun {
    */
   private @Nullable NotAppliedException failure;
 
+  /** The key whose read failed validation, or null if there has been no conflict. */
   private @Nullable ByteString changedKey;
 
   /**

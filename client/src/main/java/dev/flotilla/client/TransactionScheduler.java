@@ -65,7 +65,10 @@ final class TransactionScheduler {
     }
   }
 
-  /** Releases the ticket, including one that is granted after the wait for it has ended. */
+  /**
+   * Releases the ticket (this transaction's request for keys in the queue), even if it is granted
+   * after the wait for it has ended.
+   */
   void end() {
     if (ticket != null) {
       var unused = ticket.whenGranted().thenRun(ticket::end);

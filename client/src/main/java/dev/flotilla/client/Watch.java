@@ -39,7 +39,8 @@ public final class Watch {
   Watch(KeyspaceCalls calls, KeyInterval keys, long revision) {
     this.calls = calls;
     this.keys = keys;
-    // No log index has been seen yet, and the cursor is not known to be up to date.
+    // A cursor has the next revision, the Raft log index seen so far, and whether the watch has
+    // caught up.
     this.cursor = new Cursor(revision, 0, false);
   }
 

@@ -9,8 +9,8 @@ import java.util.function.BiConsumer;
 
 /**
  * Writes a large number of records to a storage engine in bounded memory. Records that arrive in
- * key order produce non-overlapping files, which RocksDB need not merge. Index entries arrive in
- * any order, so they are buffered and sorted.
+ * key order produce non-overlapping files, which RocksDB need not merge. The entries of secondary
+ * indexes arrive in any order, so they are buffered and sorted.
  */
 final class BulkWriter implements KvEngine.KvWrites {
   private static final int BATCH_BYTES = 1 << 20;

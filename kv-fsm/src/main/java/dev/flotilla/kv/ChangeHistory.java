@@ -120,6 +120,8 @@ final class ChangeHistory {
   }
 
   void expire(byte[] recordKey, DataRecord record) {
+    // keyExpiryMillis is the key's own TTL. expiresAtMillis differs if a hash ends sooner, with its
+    // last field.
     int reason = record.keyExpiryMillis() == record.expiresAtMillis() ? EXPIRED : EMPTIED;
     add(KeyCodec.userKey(recordKey), record.revision(), null, record.type().getNumber() | reason);
     if (record.changeRevision() != record.revision()) {
@@ -216,8 +218,8 @@ final class ChangeHistory {
       return resultWithBounds().setStatus(Status.STATUS_COMPACTED);
     }
     EventPage page = page(query);
-    // Report an undeliverable entry as compacted. Clients without type support surface that to
-    // their user, but would silently retry any error.
+    // Report an undeliverable entry as compacted. Old clients, which know only string values,
+    // surface that to their user, but would silently retry any error.
     return page == null
         ? resultWithBounds()
             .setStatus(Status.STATUS_COMPACTED)
@@ -227,8 +229,8 @@ final class ChangeHistory {
 
   /**
    * Builds a page, or returns null if its first entry cannot be delivered. That happens if the
-   * entry writes a collection and the client does not support types, or if a requested large value
-   * is no longer retained.
+   * entry writes a collection and the client knows only strings, or if a requested large value is
+   * no longer retained.
    */
   private @Nullable EventPage page(ReadEvents query) {
     KeyInterval interval =

@@ -76,8 +76,9 @@ final class CommandExecutor {
   private final QuotaSteps quotas;
 
   /**
-   * Whether sessions store a fingerprint (hash) of each command. False while replaying commands
-   * migrated from storage format 1, which had none.
+   * Whether sessions store a fingerprint (hash) of each command, to distinguish a retry from a
+   * reused sequence number. False while replaying commands migrated from storage format 1, which
+   * had none.
    */
   private boolean useFingerprints = true;
 
@@ -156,9 +157,10 @@ final class CommandExecutor {
               ? invalid("clients may not raise limits")
               : raiseValueLimit(command.getRaiseValueLimit());
       case TICK -> {
-        // A tick advances the replicated clock, which the entry's timestamp has already done. A
-        // tick may also hand the removal of expired keys to later ticks, request a compaction, or
-        // report writes that a balancer refused because of a quota.
+        // A tick is a no-op whose entry's timestamp advances the group's replicated clock. Its
+        // options make ticks rather than clients' entries remove most expired keys from then on,
+        // request a compaction, or report writes that a balancer refused because of a storage
+        // quota.
         if (command.getTick().getBackgroundExpiry() && !fromClient) {
           state.enableBackgroundExpiry();
         }
@@ -182,8 +184,9 @@ final class CommandExecutor {
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
     long keys = (long) before - records.intents().count();
-    // Only a coordinator sets maxRecords. While it is sending big steps, the throttle holds back
-    // the background task that finishes abandoned transactions.
+    // A large transaction's Resolves are throttled so that watchers keep up. They come from its
+    // coordinator, which alone sets maxRecords, or from a background task that finishes abandoned
+    // transactions. That task is held back while a coordinator sends big steps.
     if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
       state.resolveThrottle().recordCoordinatorStep(state.clockMillis());
     }

@@ -70,7 +70,8 @@ final class InvalidationLogQueries {
     }
     countCacheHits(request);
     JournalPage.Builder page = state.invalidationLog().read(request, state.applied().index());
-    // The served hashes identify the keys that had cache hits, which a quota's LRU eviction needs.
+    // The served hashes identify the keys that had cache hits. A storage quota that evicts the
+    // least recently used keys must count those as reads.
     for (int i = 0; i < request.getServedHashesCount(); i++) {
       state.quotas().recordCachedRead(request.getServedHashes(i));
     }

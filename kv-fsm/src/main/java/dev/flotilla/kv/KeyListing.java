@@ -99,8 +99,8 @@ final class KeyListing {
     this.range = new KeyInterval(list.getFrom(), list.getTo().isEmpty() ? null : list.getTo());
     this.result =
         QueryExecutor.result(state, Status.STATUS_OK, nowMillis)
-            // The frozen flag warns the caller that the page omits slots that are being handed
-            // over.
+            // The frozen flag warns the caller that the page omits slots that are being handed over
+            // to another group.
             .setFrozen(state.slotMigrations().hasSlotsInHandover());
   }
 
@@ -136,7 +136,8 @@ final class KeyListing {
     }
     if (list.getNamesOnly() && count > 0) {
       KeyInterval page = new KeyInterval(names.getFirst(), KeyInterval.after(names.get(count - 1)));
-      // A mass deletion uses the number of messages to watchers to throttle itself.
+      // A client that lists keys in order to delete them throttles itself by the number of watch
+      // messages that each delete causes.
       result.setMessagesPerDelete(state.watches().watchMessagesPerDelete(page, nowMillis));
     }
     expired = list.getNamesOnly() && query.getKnowsTypes() ? expiredRecords(count) : null;

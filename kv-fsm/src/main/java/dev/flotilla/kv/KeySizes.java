@@ -87,7 +87,8 @@ final class KeySizes {
       }
       byte[] end = KeyCodec.dataKey(slot, step.getTo());
       if (step.getTo().isEmpty()) {
-        // Scan up to the slot's next record kind, which follows all its data records.
+        // The storage key ends here with the byte that marks a data record, so incrementing that
+        // byte covers all of the slot's keys.
         end[end.length - 1]++;
       }
       if (step.getTo().isEmpty() || RangeOrder.BYTES.compare(from, step.getTo()) < 0) {

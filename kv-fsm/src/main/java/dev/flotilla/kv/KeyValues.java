@@ -21,9 +21,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evaluates single-key operations against a group's state, checks quotas, and stores the resulting
- * writes. Each write is also added to the watch history, together with its note (opaque bytes that
- * a client attaches for watchers), if any.
+ * Evaluates single-key operations against a group's state, checks the storage quotas of key
+ * prefixes, and stores the resulting writes. Each write is also added to the watch history,
+ * together with its note (opaque bytes that a client attaches for watchers), if any. Transactions
+ * use the same state through {@link TxnGroup}.
  */
 final class KeyValues implements TxnGroup {
   private final KvState state;

@@ -34,8 +34,9 @@ public final class KvBulkLoad implements AutoCloseable {
   private final ExternalSorter records;
 
   /**
-   * The number of part ids (one for each key with parts) that each slot has used. A running group
-   * uses the slot's revision as the id, so these ids count from 1, far below any such revision.
+   * The number of ids that each slot has assigned. All parts of one key are stored under one such
+   * id. A running group uses the slot's revision as the id, so these ids count from 1, far below
+   * any such revision.
    */
   private final int[] partIds = new int[Slots.COUNT];
 
@@ -75,6 +76,7 @@ public final class KvBulkLoad implements AutoCloseable {
    * Fills a group's empty engine. Groups must be built in ascending order, after all keys have been
    * added.
    *
+   * @param restore supplies the group's slots, settings and initial log position
    * @param duplicates receives the name of each key that was replaced by a later key with the same
    *     name
    */

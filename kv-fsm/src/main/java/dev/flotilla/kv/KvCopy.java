@@ -118,6 +118,7 @@ public final class KvCopy {
     return state.slotTable().settings();
   }
 
+  /** Returns the group's replicated time, which the timestamps of log entries advance. */
   public long clockMillis() {
     return state.clockMillis();
   }
@@ -130,6 +131,7 @@ public final class KvCopy {
     return state.keys();
   }
 
+  /** Returns the total size of the keys and their values. */
   public long keyBytes() {
     return state.keyAndValueBytes();
   }

@@ -88,8 +88,8 @@ public record KvRestore(
           continue;
         }
         KvCopy old = found.get();
-        // The clock must not be behind the old group's, or a key that was read as expired would
-        // reappear.
+        // The group's replicated clock, by which keys expire, must not be behind the old group's,
+        // or a key that was read as expired would reappear.
         state.advanceClock(old.clockMillis());
         long bytesBefore = state.keyAndValueBytes();
         old.scan(
@@ -134,8 +134,8 @@ public record KvRestore(
     }
     new TreeMap<>(state.locks().decisions())
         .forEach((key, decision) -> records.replace(key, decision, null));
-    // Each slot's fence keeps its ballot (the number of the newest aborted attempt), and from now
-    // on also rejects commits whose locks predate the restore.
+    // Each slot has a fence record, which rejects commits up to a ballot (the number of the newest
+    // aborted attempt). Keep the ballot, and also reject commits whose locks predate the restore.
     state
         .slotTable()
         .forEachOwned(slot ->
@@ -152,7 +152,8 @@ public record KvRestore(
     Resolve resolve =
         Resolve.newBuilder()
             .setAttempt(KeyCodec.attemptOf(header.recordKey()))
-            // The lock number 0 matches no lock, and so rolls back.
+            // Resolve applies the writes only if it names the lock's number (its id), so 0 rolls
+            // back.
             .addLocks(commits ? header.lock() : header.lock().toBuilder().setNumber(0).build())
             .build();
     while (IntentResolution.run(new KeyValues(state, records), records, resolve) == 0) {

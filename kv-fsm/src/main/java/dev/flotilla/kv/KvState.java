@@ -147,8 +147,8 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   /**
-   * Returns the key counts of the Redis databases, which are stored at the end of the state's
-   * header record.
+   * Returns the key counts of the Redis databases, which are stored at the end of the header (the
+   * metadata record that every commit rewrites).
    */
   DatabaseCounters databaseCounters() {
     return databaseCounters;
@@ -207,8 +207,8 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   /**
-   * Stops the invalidation log, because another group may change the keys of a slot while this
-   * group does not serve it.
+   * Clears and stops the invalidation log until its next read, because another group may change the
+   * keys of a slot while this group does not serve it.
    */
   @Override
   protected void servedSlotsChanged() {
@@ -222,7 +222,8 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   /**
-   * Makes the leader's own log entries, rather than clients' entries, remove most expired records.
+   * Leaves the removal of most expired records to log entries that the leader proposes for that
+   * purpose, instead of doing it while applying clients' entries.
    */
   void enableBackgroundExpiry() {
     store(slotTable.withBackgroundExpiry());
@@ -234,7 +235,10 @@ final class KvState extends MovableState implements QuotaGroup {
     stagedWrites().put(KeyCodec.SLOT_TABLE, slotTableRecord);
   }
 
-  /** Returns whether clients may read and write the slot. */
+  /**
+   * Returns whether clients may read and write the slot: the group owns it, and it is not in
+   * handover (the phase of a move in which neither group serves it).
+   */
   @Override
   public boolean serves(int slot) {
     return slotTable.owns(slot) && !slotMigrations().isInHandover(slot);
@@ -247,6 +251,7 @@ final class KvState extends MovableState implements QuotaGroup {
         : Status.STATUS_WRONG_SHARD;
   }
 
+  /** Returns the version of the group's slot assignment. */
   @Override
   public long slotTableEpoch() {
     return slotTable.epoch();

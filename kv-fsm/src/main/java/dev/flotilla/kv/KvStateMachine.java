@@ -37,12 +37,16 @@ import java.util.Optional;
  * check, which confirms the leader and returns the keys that the balancer's cache must invalidate.
  */
 public final class KvStateMachine extends EngineStateMachine<KvState> {
-  /** A hint for the engine: keys with a two-byte prefix of at least this value need fast scans. */
+  /**
+   * A hint for the storage engine: keys with a two-byte prefix of at least this value, such as
+   * index entries, need fast scans.
+   */
   public static final int SCANNED_PREFIX = KeyCodec.ORDERED_INDEX;
 
   /**
-   * The command that advances the replicated clock. The array is shared, so that the caller of
-   * {@link #wake} recognizes a repeated command by reference.
+   * The command that advances the replicated clock (the latest timestamp in the applied log), so
+   * that keys expire without writes. The array is shared, so that the caller of {@link #wake}
+   * recognizes a repeated command by reference.
    */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
@@ -94,8 +98,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /**
    * Loads the state from the engine.
    *
-   * @param maxInvalidations the capacity of the invalidation log. A balancer's cache that falls
-   *     further behind is cleared
+   * @param maxInvalidations the capacity of the invalidation log, the list of changed keys that
+   *     roll calls read. A balancer's cache that falls further behind is cleared
    */
   public KvStateMachine(
       KvEngine engine, KvOptions options, int historyBytes, int maxInvalidations) {
@@ -181,8 +185,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   /**
-   * Returns whether an oversized request is acceptable. Only a transaction's steps and its snapshot
-   * reads may exceed the size of one key and its value.
+   * Returns whether an oversized request is acceptable. Only the commands of a transaction's commit
+   * protocol (its steps) and its snapshot reads may exceed the size of one key and its value.
    */
   @Override
   public boolean acceptsLarge(byte[] request, boolean isCommand) {
@@ -205,7 +209,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   /**
    * Rejects a command before it is proposed if it writes a reserved key, or if it would resolve
-   * (apply) a large transaction's writes faster than the throttle allows.
+   * (apply) a large transaction's writes faster than watchers can be sent the resulting events.
    */
   @Override
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
@@ -295,6 +299,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (state().deferredExpiry().hasEntriesToReinsert()) {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
+    // The usage of a new storage quota is counted by scanning its keys, one step per command.
     byte[] quotaScanStep = quotas.nextScanStep();
     if (quotaScanStep != null) {
       return Optional.of(new Wake(0, quotaScanStep));

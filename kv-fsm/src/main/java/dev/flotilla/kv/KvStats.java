@@ -8,7 +8,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
  *
  * @param keys the number of stored keys, including expired keys that have not been removed yet
  * @param keyBytes the size of keys and values, without overhead
- * @param clockMillis the group's replicated clock
+ * @param clockMillis the group's replicated clock: the latest timestamp of any applied log entry
  * @param epoch the version of the slot assignment, or 0 before the first assignment
  * @param decisions the number of stored commit decisions of two-phase commits
  * @param oldestLockMillis the time on the replicated clock at which the oldest lock in an owned

@@ -23,8 +23,9 @@ final class OwnedSlots {
   private static final int OWNED = 1;
 
   /**
-   * The state byte of an empty range, which encodes {@link #hasBackgroundExpiry}. Written only from
-   * feature level 7 (the cluster-wide format version) on.
+   * The encoded table lists slot ranges, each with a state byte. An empty range with this state
+   * encodes {@link #hasBackgroundExpiry}. Written only from feature level 7 (the cluster-wide
+   * format version) on.
    */
   private static final int BACKGROUND_EXPIRY = 2;
 
@@ -66,8 +67,8 @@ final class OwnedSlots {
   }
 
   /**
-   * Returns whether the leader's own log entries, rather than clients' entries, remove most expired
-   * records.
+   * Returns whether most expired records are removed by log entries that the leader proposes for
+   * that purpose, rather than while applying clients' entries.
    */
   boolean hasBackgroundExpiry() {
     return backgroundExpiry;

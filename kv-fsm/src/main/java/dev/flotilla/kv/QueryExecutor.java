@@ -25,12 +25,13 @@ import java.util.function.Supplier;
 /**
  * Executes the read-only queries of a key-value group. The executor checks slot ownership, because
  * a slot may have migrated to another group since the client sent the read. An expired key is
- * treated as absent even if no log entry has removed it yet, because the group's clock also
- * advances without writes.
+ * treated as absent even if no log entry has removed it yet, because the group's clock (the time
+ * against which keys expire) also advances without writes.
  *
  * <p>Results carry the epoch (the version of the group's slot assignment) and the flag {@code
- * frozen} (some slots are being handed over). A client sets {@code followsMoves} if it checks both,
- * and {@code knowsTypes} if it can handle Redis collections.
+ * frozen} (some slots are between two groups in a migration, and served by neither). A client sets
+ * {@code followsMoves} if it checks both, and {@code knowsTypes} if it can handle Redis
+ * collections.
  */
 final class QueryExecutor {
   private static final String OUTDATED_CLIENT_MESSAGE =
@@ -78,8 +79,8 @@ final class QueryExecutor {
       case EVENTS ->
           queryHistory(
               query.getEvents().getFollowsMoves(), () -> events(query.getEvents(), nowMillis));
-      // The range of the watch history, and whether a requested compaction is still reclaiming
-      // space.
+      // The oldest and newest revision that watches can read, and whether a compaction of the
+      // storage engine is still reclaiming space.
       case STATE ->
           queryHistory(
               query.getState().getFollowsMoves(),

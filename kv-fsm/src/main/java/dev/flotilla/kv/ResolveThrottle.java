@@ -26,7 +26,9 @@ final class ResolveThrottle {
 
   private static final long COORDINATOR_ACTIVE_MILLIS = 1_000;
 
+  /** The time by which all charged messages will have been sent at the allowed rate. */
   private long drainedAtMillis;
+
   private long coordinatorUntilMillis;
   private volatile boolean isActive;
 
@@ -63,7 +65,8 @@ final class ResolveThrottle {
     Resolve resolve = command.getResolve();
     // Only a coordinator limits the size of its steps.
     boolean fromResolver = resolve.getMaxRecords() == 0;
-    // Large transactions are recognized by their reserved ballot (priority number).
+    // Each transaction attempt has a ballot (priority number), and one ballot value is reserved for
+    // large transactions.
     return resolve.getAttempt().getBallot() == TxnLimits.LARGE_BALLOT
         && (fromResolver ? isActive : exceedsBurst);
   }

@@ -7,7 +7,8 @@ import java.util.List;
 /**
  * Compacts the history of the etcd-style MVCC store. Reads below the compact revision fail
  * immediately. Older events and the values that they replaced are deleted incrementally, a limited
- * number per log entry.
+ * number per log entry. An event's offset is its position within its revision (etcd's
+ * sub-revision).
  */
 final class Compaction {
   /**
@@ -72,7 +73,7 @@ final class Compaction {
       VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
       if (change.delete()) {
-        // A large delete may not have moved the value to the history yet.
+        // A delete of many values leaves them in place, and moves them to the history later.
         state.deferredDeletes().moveToHistory(change.key());
       }
       byte[] replaced = state.get(past);

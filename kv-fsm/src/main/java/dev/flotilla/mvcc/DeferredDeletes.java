@@ -42,8 +42,8 @@ final class DeferredDeletes {
   }
 
   /**
-   * Marks the key as deleted by the change at the given revision and offset, and leaves its value
-   * in place.
+   * Marks the key as deleted by the change at the given revision and offset (etcd's sub-revision),
+   * and leaves its value in place.
    */
   void add(ByteString key, long revision, int offset) {
     mayExist = true;

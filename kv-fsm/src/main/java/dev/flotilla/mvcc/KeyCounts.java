@@ -146,6 +146,7 @@ final class KeyCounts {
       KeyInterval part = interval.intersect(new KeyInterval(start, boundary));
       Count read = countByScan(part, revision, BLOCK_KEYS, budget);
       ByteString end = read.next() != null ? read.next() : part.end();
+      // Only a bounded range outside all existing blocks becomes a new block.
       if (known == null && end != null) {
         addBlock(start, end, read.keys());
       }
@@ -190,6 +191,10 @@ final class KeyCounts {
       return true;
     }
 
+    /**
+     * Adjusts a block's count for one change. If the change replaced a value, the history has a
+     * "past" record under the change's revision and offset (etcd's sub-revision).
+     */
     private void apply(VersionedStore.Change change, int direction) {
       Map.Entry<ByteString, Block> known = containing(change.key());
       if (known == null

@@ -141,7 +141,11 @@ final class KeyScan {
       return ++keys == maxKeys || bytes >= MAX_CHUNK_BYTES;
     }
 
-    /** Finds, for each key, the first value that was replaced after the revision. */
+    /**
+     * Finds, for each key, the first value that was replaced after the revision. Past values are
+     * sorted by key, and then by the revision and offset (etcd's sub-revision) of the change that
+     * replaced them.
+     */
     private final class PastCursor {
 
       /** The storage key to seek to next, or null if the scan is finished. */

@@ -19,11 +19,11 @@ import org.jspecify.annotations.Nullable;
  * revision.
  *
  * <p>The TTL counts from the last renewal or the start of the current Raft term, whichever is
- * later, because clients cannot renew without a leader. Both times come from the replicated clock,
- * so replicas agree and a new term needs no per-lease work.
+ * later, because clients cannot renew without a leader. Both times come from the timestamps of log
+ * entries, so replicas agree and a new term needs no per-lease work.
  *
- * <p>A renewal does not update the expiry index. An index entry that is due early is rescheduled to
- * the lease's current expiry time.
+ * <p>An index orders the leases by expiry time, but a renewal does not update it. An index entry
+ * that is due early is rescheduled to the lease's current expiry time.
  */
 final class LeaseTable {
   private static final int FORMAT = 1;
@@ -81,8 +81,9 @@ final class LeaseTable {
     }
 
     /**
-     * Returns whether moving the deleted values to the history may be deferred. A lease granted
-     * below feature level 3 must be deleted exactly as in release 0.1.
+     * Returns whether deleting the lease's keys may leave their values for later log entries to
+     * move to the MVCC history. A lease granted below feature level 3 must be deleted exactly as in
+     * release 0.1.
      */
     boolean mayDefer() {
       return owner != null;

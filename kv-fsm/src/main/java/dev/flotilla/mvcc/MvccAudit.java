@@ -15,9 +15,9 @@ import dev.flotilla.kv.state.StateDigest;
 public record MvccAudit(long stateHash, long keyspaceHash, long keys, long keyBytes) {
 
   /**
-   * Scans all records below the expiry index. A record's area (key prefix) selects its kind. A
-   * current value with a "deferred" marker is already deleted and only awaits its move to the
-   * history, so it does not count as a key.
+   * Scans all records except the index of expiry times and the metadata, which sort last. A
+   * record's area (key prefix) selects its kind. A current value with a "deferred" marker is
+   * already deleted and only awaits its move to the history, so it does not count as a key.
    */
   static MvccAudit of(KvEngine engine, MvccState state) {
     // The digest of all records, the hash of the current keys, their number, and their size.

@@ -23,8 +23,8 @@ final class MvccCommandExecutor {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
   /**
-   * The feature level (cluster-wide format version) from which large deletes are deferred and
-   * leases have owners.
+   * The feature level (cluster-wide format version) from which a large delete leaves its cleanup to
+   * later log entries, and a lease records the user who owns it.
    */
   private static final int LEVEL_3 = 3;
 
@@ -119,7 +119,8 @@ final class MvccCommandExecutor {
         int tag = input.readTag();
         input.skipField(tag);
         int field = WireFormat.getTagFieldNumber(tag);
-        // The feature level is excluded, because it may rise between retries.
+        // The operation's fields follow the session's, of which acked_below is the last. The
+        // feature level is excluded, because it may rise between retries.
         if (field > Command.ACKED_BELOW_FIELD_NUMBER && field != Command.LEVEL_FIELD_NUMBER) {
           hash.putBytes(command, start, input.getTotalBytesRead() - start);
         }
@@ -158,7 +159,7 @@ final class MvccCommandExecutor {
           compaction.raiseRevision(command.getRaiseRevision().getRevision());
         }
         case TICK -> {
-          // The log entry's timestamp has already advanced the clock.
+          // A tick advances the store's clock, which the log entry's timestamp has already done.
           if (command.getTick().getReclaimSpace()) {
             reclaimSpace.run();
           }

@@ -24,7 +24,10 @@ final class MvccKeys {
   /** The key of the store's metadata record. */
   static final byte[] STORE = RecordKeys.group(0x01);
 
-  /** Sorts after all real offsets of a revision. */
+  /**
+   * An offset that sorts after all real ones. An offset is the position of a change within its
+   * revision (etcd's sub-revision).
+   */
   static final int MAX_OFFSET = Integer.MAX_VALUE;
 
   private static final int AREA_BYTES = 2;

@@ -27,8 +27,8 @@ public final class MvccRestore {
   }
 
   /**
-   * Turns the state, which may be empty, into the initial state of a new history. Keys keep their
-   * revisions. Leases get their full time to live when the first leader starts.
+   * Turns the state, which may be empty, into the initial state of a new Raft group. Keys keep
+   * their revisions. Leases get their full time to live when the first leader starts.
    *
    * @param origin the log position of the new state. Its index also becomes the store's revision,
    *     before which nothing can be read or watched, and the counter from which lease ids are

@@ -111,7 +111,10 @@ final class MvccState extends ReplicatedState {
     keyspaceHash = savedHash;
   }
 
-  /** Returns the deleted values that have not been moved to the history yet. */
+  /**
+   * Returns the values that a large delete has left in place, for later log entries to move to the
+   * history.
+   */
   DeferredDeletes deferredDeletes() {
     return deferredDeletes;
   }

@@ -21,14 +21,15 @@ import java.util.Optional;
  */
 public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   /**
-   * A hint for the storage engine: keys whose first two bytes are at least this number are scanned
-   * frequently.
+   * A hint for the storage engine. The first two bytes of a record's key identify its kind (its
+   * "area"), and the kinds from this number up are scanned frequently.
    */
   public static final int SCANNED_PREFIX = MvccKeys.LEASE_KEY;
 
   /**
-   * The command that advances the replicated clock. The array is shared, so that a repeated command
-   * is recognized by reference.
+   * The command that advances the replicated clock (the latest timestamp of any applied entry), by
+   * which leases and client sessions expire. The array is shared, so that a repeated command is
+   * recognized by reference.
    */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
@@ -79,6 +80,7 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     deletesLeft = state().settings().cleanupBatchSize();
   }
 
+  /** Handles a lease, or a client session for deduplicating retries, whose expiry time has come. */
   @Override
   protected void sweep(ExpiryIndex.DueEntry due) {
     switch (RecordKeys.area(due.recordKey())) {
@@ -139,6 +141,9 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     return MvccAudit.of(engine(), state());
   }
 
+  /**
+   * Returns the next maintenance command that the leader should propose, and when to propose it.
+   */
   @Override
   public Optional<Wake> wake() {
     checkUsable();
@@ -172,6 +177,10 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     return Command.newBuilder().setTick(tick).build().toByteArray();
   }
 
+  /**
+   * Returns a tick. The index makes consecutive ticks differ, because an identical command is
+   * proposed again only after a delay.
+   */
   private static byte[] tick(long afterIndex) {
     return afterIndex == 0 ? TICK : encode(Tick.newBuilder().setAfterIndex(afterIndex));
   }

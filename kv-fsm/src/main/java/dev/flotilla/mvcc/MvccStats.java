@@ -7,6 +7,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
  *
  * @param compactRevision the oldest revision that can be read
  * @param keyBytes the size of keys and values, without history and overhead
+ * @param clockMillis the latest timestamp of any applied log entry
  */
 public record MvccStats(
     AppliedPosition applied,

@@ -74,7 +74,8 @@ final class RangeReader {
 
   /**
    * Like {@link #read}, but uses cached counts for keys that are only counted. Where the result
-   * ends then depends on earlier queries, so only queries may use this method.
+   * ends then depends on earlier queries, so only read-only queries may use this method, and not
+   * replicated commands, which must be deterministic.
    */
   Chunk readPage(RangeRequest range, ReadBudget budget) {
     long revision = revisionOf(range);

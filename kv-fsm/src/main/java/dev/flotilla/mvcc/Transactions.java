@@ -51,8 +51,8 @@ final class Transactions {
   /**
    * Validates and executes a transaction.
    *
-   * @param mayDefer whether a large delete may move its values to the history later ({@link
-   *     DeferredDeletes})
+   * @param mayDefer whether a large delete may leave it to later log entries to move the deleted
+   *     values to the history of past versions ({@link DeferredDeletes})
    * @throws RefusedException if the transaction is rejected, possibly after some of its writes
    */
   TxnResponse execute(TxnRequest txn, boolean mayDefer) {

@@ -65,8 +65,8 @@ public final class Main {
   }
 
   /**
-   * Prints the running command's interruption notice, if any. Bypasses the terminal's lock, which
-   * the command may hold while it is blocked on a full pipe.
+   * Prints the message, if any, that the running command has registered to be shown on Ctrl-C.
+   * Bypasses the terminal's lock, which the command may hold while it is blocked on a full pipe.
    */
   private static void reportInterruption(Terminal terminal) {
     String notice = terminal.interruptNotice();

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  *     current member per group is enough, because the balancer discovers the others
  * @param seeds the gRPC addresses of all known nodes, which are used if the members in {@code
  *     cluster} are out of date
- * @param self the name and the addresses that the balancer registers
+ * @param self the name and the addresses under which the balancer registers with the cluster
  * @param http the HTTP port; its credentials are also used for connections to nodes, and are closed
  *     with the balancer
  * @param etcd the ports of the etcd API, one for each namespace (an independent etcd keyspace)
@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
  * @param network existing event loops to share, or null to create new ones
  * @param eventLoops the number of event loops that serve connections; if it exceeds one, {@code
  *     network} is ignored
- * @param cacheBytes the heap size of the record cache
+ * @param cacheBytes the heap memory for caching keys and values in the balancer
  */
 public record BalancerOptions(
     Layout cluster,

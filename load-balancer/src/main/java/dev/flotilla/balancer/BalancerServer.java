@@ -162,8 +162,8 @@ public final class BalancerServer implements AutoCloseable {
             options.routing().withDefaultTimeout(options.limits().maxTimeout()),
             requestMetrics,
             Coordinator::new);
-    // Transactions release their locks after responding, so let them finish before the connections
-    // close.
+    // Two-phase commits, which the router's Coordinator runs, release their locks after responding.
+    // Let them finish before the connections close.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
     // Each event loop has a separate read cache.
@@ -231,6 +231,7 @@ public final class BalancerServer implements AutoCloseable {
                     loadCollector.recentLoadSupplier(),
                     System::nanoTime),
             audit::logClusterEvent);
+    // Tracks the usage of the storage quotas on key prefixes.
     QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(router), environment);
     closers.push(quotas::close);
     clusterWatch.setQuotaSource(quotas::statuses);
@@ -296,12 +297,14 @@ public final class BalancerServer implements AutoCloseable {
             new WebServices(router, admission, changeFeeds, operator, registry), threads);
     closers.push(application::close);
     if (options.redis() != null && options.redis().sentinel() != null) {
-      ClassPreloader.preloadCommandPath(); // Must finish before /readyz can report readiness.
+      // Loads the classes for Redis commands before /readyz reports readiness.
+      ClassPreloader.preloadCommandPath();
     }
     WebServer web =
         WebServer.start(
             options.http(), application.routes(), application, admission, network, registry);
     closers.push(web::close);
+    // Fetches checkpoints from the nodes, for etcd's snapshot API.
     ClusterSource checkpointSource = new GrpcClusterSource(cluster.clusterId(), seeds, network);
     closers.push(checkpointSource::close);
     for (EtcdOptions etcd : options.etcd()) {
@@ -365,9 +368,9 @@ public final class BalancerServer implements AutoCloseable {
   }
 
   /**
-   * Starts the Spring context shortly after every group has a leader, or after the last check,
-   * unless a request has already started the context. An earlier start would take CPU time from
-   * nodes that are starting on the same machine.
+   * Starts the web application's lazily created Spring context shortly after every group has a
+   * leader, or once {@code checksLeft} checks have failed, unless a request has already started it.
+   * An earlier start would take CPU time from nodes that are starting on the same machine.
    */
   private static void startSpringWhenReady(
       BalancerWeb application, Router router, ThreadTimer timer, int checksLeft) {
@@ -384,8 +387,9 @@ public final class BalancerServer implements AutoCloseable {
   }
 
   /**
-   * Creates the collector of load statistics. The collector gets a dedicated thread, so that
-   * aggregation does not delay request timers.
+   * Creates the collector of load statistics, which sends this balancer's figures to aggregators on
+   * the nodes to be summed. The collector gets a dedicated thread, so that its work does not delay
+   * request timers.
    */
   private static ClusterLoad createLoadCollector(
       Router router, Optional<MetaStore> meta, Network network, Deque<Runnable> closers) {
@@ -469,7 +473,7 @@ public final class BalancerServer implements AutoCloseable {
     return web.port();
   }
 
-  /** Stops accepting requests, waits for those in flight up to the drain time, and closes. */
+  /** Stops accepting requests, waits a limited time for those in flight, and closes. */
   @Override
   public void close() {
     closers.forEach(Runnable::run);

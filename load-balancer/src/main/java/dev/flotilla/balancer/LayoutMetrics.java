@@ -83,7 +83,8 @@ final class LayoutMetrics {
   }
 
   /**
-   * Registers the gauges of slot migrations.
+   * Registers the gauges of slot migrations. A pause is the time for which a migration blocks
+   * requests to its slots.
    *
    * @param progress supplies the current progress, or empty if it is unknown, in which case the
    *     gauges are 0

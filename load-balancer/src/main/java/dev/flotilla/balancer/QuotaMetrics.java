@@ -10,8 +10,9 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Exports the metrics of each quota (a storage limit on a key prefix). The values are cluster-wide,
- * so all balancers export the same values. An allowance is extra capacity that a quota was granted
- * when an upgrade changed how sizes are counted.
+ * so all balancers export the same values. If a new release counts the same data as larger, an
+ * existing quota receives extra capacity, its allowance. The effective limit includes the
+ * allowance.
  */
 final class QuotaMetrics {
   private final PrometheusRegistry registry;

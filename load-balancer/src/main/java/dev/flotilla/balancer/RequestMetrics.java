@@ -225,7 +225,10 @@ public final class RequestMetrics implements RouterEvents {
     }
   }
 
-  /** Returns whether a long poll timed out without changes, which is not a failure. */
+  /**
+   * Returns whether an etcd watch's long poll ({@code MVCC_WATCH}) timed out without changes, which
+   * is not a failure.
+   */
   private static boolean isPollTimeout(Op op, KvAnswer.Failed response) {
     return op == Op.MVCC_WATCH && response.code() == FailureCode.TIMEOUT;
   }

@@ -21,6 +21,9 @@ import java.util.concurrent.CompletableFuture;
  * Gives the etcd API of one group access to the cluster that hosts the group, through this
  * balancer's router and status monitor. The router's layout (its description of the groups) also
  * supplies the feature level, the cluster-wide version that enables new formats.
+ *
+ * @param balancers the balancers that serve this group, for etcd's member list
+ * @param checkpointSource fetches a copy of the group's state from a node, for etcd's snapshot API
  */
 record RoutedCluster(
     Router router,
@@ -55,6 +58,10 @@ record RoutedCluster(
     return checkpointSource.checkpoint(group, 0);
   }
 
+  /**
+   * Returns the groups that store the hash-sharded keys of the Redis and HTTP APIs, as opposed to
+   * etcd's keys.
+   */
   @Override
   public List<Integer> shardedGroups() {
     return router.groups().stream()

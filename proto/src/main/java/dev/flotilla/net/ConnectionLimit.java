@@ -106,6 +106,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     }
   }
 
+  /** Closes the connections whose peer's certificate has expired or is revoked. */
   void closeInvalid(Credentials credentials) {
     connections.values().forEach(credentials::closeIfInvalid);
   }

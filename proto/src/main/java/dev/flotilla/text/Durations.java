@@ -98,9 +98,9 @@ public final class Durations {
   }
 
   /**
-   * Like {@link #parseMillis}, but the error message states the maximum time to live. A value
-   * between that maximum and the parser's limit is accepted here, so that the Raft group rejects
-   * only the affected operation of a batch.
+   * Like {@link #parseMillis}, but the error message states {@link #MAX_TTL_DAYS}. A value between
+   * that and {@link #MAX_MILLIS} is accepted here, and rejected when the write is applied, so that
+   * it fails only one operation of a batch request.
    */
   public static long parseTtlMillis(String text) {
     if (BARE_NUMBER.matcher(text).matches()) {

@@ -8,9 +8,10 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Formats keys, values and messages for single-line output. Printable text is shown unchanged, and
- * other data is shown in Base64 after the prefix {@code base64:}. Only JSON output ({@code -o
- * json}) distinguishes text that happens to begin with this prefix.
+ * Formats keys, values and messages for the command line's single-line output. Printable text is
+ * shown unchanged, and other data is shown in Base64 after the prefix {@code base64:}. Text that
+ * happens to begin with this prefix is ambiguous, unless the user requests JSON output ({@code -o
+ * json}).
  */
 public final class OneLine {
   static final String BASE64_PREFIX = "base64:";

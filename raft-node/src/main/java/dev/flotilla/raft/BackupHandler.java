@@ -31,7 +31,8 @@ public interface BackupHandler {
 
   /**
    * A replica's view of its group's clock, the replicated wall-clock time with which the leader
-   * timestamps entries.
+   * timestamps entries. That clock never goes back, so a leader with a fast wall clock leaves it
+   * ahead.
    *
    * @param millis the time in milliseconds since 1970
    * @param leads whether the replica is the leader. A follower's time may be behind

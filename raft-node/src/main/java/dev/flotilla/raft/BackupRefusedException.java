@@ -10,7 +10,10 @@ public final class BackupRefusedException extends RuntimeException {
     INVALID,
     /** The requested entries have been compacted out of the log. */
     COMPACTED,
-    /** The requested checkpoint is no longer open. */
+    /**
+     * The request reads a checkpoint (a temporary copy of a replica's state) that the node no
+     * longer keeps.
+     */
     RELEASED
   }
 

@@ -20,8 +20,8 @@ public final class NodeEvents {
   static final int MAX_EVENTS = 256;
 
   /**
-   * The number of mass deletion events retained. Database flushes and prefix deletes each have this
-   * limit, so that neither crowds out other events.
+   * The number of events retained for mass deletions. Flushes of a whole Redis database and
+   * deletions of a prefix or range each have this limit, so that neither crowds out other events.
    */
   static final int MAX_DELETION_EVENTS = 24;
 

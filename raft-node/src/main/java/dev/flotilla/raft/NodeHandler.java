@@ -50,12 +50,16 @@ public interface NodeHandler {
    */
   default void audit(String caller, String command, String result) {}
 
-  /** Adds the deletion of a whole database, prefix or range to the node's events. */
+  /**
+   * Records in the node's events that a client deletes a whole Redis database, key prefix or key
+   * range.
+   */
   default void recordDeletion(MassDeletion deletion) {}
 
   /**
-   * Bootstraps the groups of which this node is an initial member, and from which it has not
-   * received anything yet.
+   * Creates, as new Raft groups, the groups of which this node is an initial member and from which
+   * it has not received anything yet. An empty replica otherwise waits to be contacted by an
+   * existing group.
    *
    * @return false if no replica is waiting to be bootstrapped
    */

@@ -16,10 +16,10 @@ public final class NodeMetrics {
 
   public final AtomicLong requestsReceived = new AtomicLong();
 
-  /** Requests refused because the queue was full. */
+  /** Client requests refused because too many were already queued in the node. */
   public final AtomicLong requestsOverloaded = new AtomicLong();
 
-  /** Batches from peers dropped because the queue was full. */
+  /** Batches of Raft messages dropped because too many were already waiting for the event loop. */
   public final AtomicLong peerBatchesDropped = new AtomicLong();
 
   /** Messages from peers that were malformed, misaddressed, or for a group not hosted here. */

@@ -26,7 +26,10 @@ public interface NodeProvider {
 
     CompletableFuture<Boolean> openReplica(ReplicaSpec spec);
 
-    /** Bootstraps ("founds") a replica from an uploaded initial state. */
+    /**
+     * Bootstraps ("founds") a replica of a group that starts with existing data, as in a restore.
+     * That data must have been uploaded to this node.
+     */
     default CompletableFuture<Boolean> foundReplica(ReplicaSpec spec) {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
@@ -51,8 +54,8 @@ public interface NodeProvider {
     }
 
     /**
-     * Makes a permanent copy of a replica and deletes the replica, unless it has changed since
-     * {@code expectedCopy} was taken.
+     * Makes a copy of a replica that later copies do not replace, and deletes the replica, unless
+     * it has changed since {@link #copyReplica} returned {@code expectedCopy}.
      */
     default CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy expectedCopy) {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
@@ -63,6 +66,9 @@ public interface NodeProvider {
     /** Sets the addresses of the nodes that joined after this node was configured. */
     void setRegisteredAddresses(Map<Integer, String> addresses);
 
+    /**
+     * Returns a future that completes once {@link NodeHandler#bootstrap} has created the groups.
+     */
     CompletableFuture<Void> bootstrapRequested();
 
     NodeEvents events();

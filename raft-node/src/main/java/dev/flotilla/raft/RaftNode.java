@@ -29,7 +29,9 @@ import org.slf4j.LoggerFactory;
 public final class RaftNode implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(RaftNode.class);
 
-  /** Extra time for a drain to report that its timeout has passed. */
+  /**
+   * The extra time that {@link #shutdown} waits for the node to report that the timeout has passed.
+   */
   private static final long DRAIN_GRACE_MILLIS = 500;
 
   private final NodeOptions options;
@@ -140,9 +142,10 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Bootstraps ("founds") a new replica from the group's seed: a completely uploaded initial state,
-   * which also lists the voters. See {@code dev.flotilla.raft.replica.Seeds}. If a crash interrupts
-   * this operation, opening the replica completes it.
+   * Bootstraps ("founds") a replica of a group that starts with existing data, as in a restore.
+   * That initial state, which also lists the voters, must have been completely uploaded to this
+   * node; see {@code dev.flotilla.raft.replica.Seeds}. If a crash interrupts this operation,
+   * opening the replica completes it.
    *
    * @return false if the node's replica of the group has entries, or is being opened or deleted.
    *     Continuations run on the node's threads and must not block
@@ -185,7 +188,7 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Makes a permanent copy of a replica, and then deletes the replica.
+   * Makes a copy of a replica that later copies do not replace, and then deletes the replica.
    *
    * @param expectedCopy the result of {@link #copyReplica}. Nothing happens if the replica has
    *     changed since
@@ -213,8 +216,8 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes once {@link NodeHandler#bootstrap} has bootstrapped the groups.
-   * No restart is needed.
+   * Returns a future that completes once a call of {@link NodeHandler#bootstrap} has created the
+   * groups on the running node.
    */
   public CompletableFuture<Void> bootstrapRequested() {
     return runtime.bootstrapRequested();

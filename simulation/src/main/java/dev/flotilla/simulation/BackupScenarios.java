@@ -15,15 +15,17 @@ import java.util.TreeSet;
 
 /**
  * Generates simulation scenarios in which a cluster is backed up while its slots migrate. The
- * cluster has both kinds of store: sharded groups, and etcd-style groups for the metadata and one
- * keyspace.
+ * cluster has both kinds of store: sharded groups, and etcd-style groups for the metadata and for
+ * the keys of the etcd API. A profile selects the allowed faults, which end at {@code chaosMillis}.
+ * The nodes' options are those of the slot migration scenarios ({@link ElasticScenarios}).
  */
 public final class BackupScenarios {
   private static final int REPLICAS = 3;
 
   /**
    * A light workload, because backups are mainly tested by the sequential writes of a separate
-   * client ({@code WriteChain}).
+   * client ({@code WriteChain}). To deduplicate retries, requests have sequence numbers, which some
+   * clients assign themselves, and the last {@code sessionWindow} responses are kept.
    */
   private static final WorkloadPlan WORKLOAD =
       new WorkloadPlan(

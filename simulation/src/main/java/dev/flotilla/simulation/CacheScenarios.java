@@ -9,12 +9,12 @@ import java.util.SplittableRandom;
 
 /**
  * Generates simulation scenarios that test the balancers' read caches, by adding two caching
- * balancers to the scenarios of other profiles.
+ * balancers to the scenarios of other profiles (scenario families).
  */
 final class CacheScenarios {
   /**
-   * The scenario families that get caches: random subsets of the faults ({@code SWARM}, with double
-   * weight), slot migrations ({@code ELASTIC}), transactions and Redis commands.
+   * The profiles that get caches: random subsets of the faults ({@code SWARM}, with double weight),
+   * slot migrations ({@code ELASTIC}), transactions and Redis commands.
    */
   private static final List<Profile> BASE_PROFILES =
       List.of(Profile.SWARM, Profile.SWARM, Profile.ELASTIC, Profile.TRANSACTIONS, Profile.REDIS);

@@ -19,7 +19,9 @@ import java.util.TreeSet;
 /**
  * Generates simulation scenarios for clusters with a control plane, in which groups are added and
  * removed and slots migrate. The size limits are larger than those of {@link Scenarios}, because
- * the slot table is a single log entry of 16 KiB.
+ * the slot table is a single log entry of 16 KiB. The clusters have both sharded ({@code KV}) and
+ * etcd-compatible ({@code MVCC}) groups. A profile selects the allowed faults, which end at {@code
+ * chaosMillis}.
  */
 final class ElasticScenarios {
   private static final int REPLICAS = 3;

@@ -16,14 +16,17 @@ import java.util.stream.IntStream;
 
 /**
  * Generates simulation scenarios that test failure detection and the planner, which automatically
- * repairs and balances the placement of replicas and leaders.
+ * repairs and balances the placement of replicas and leaders. A profile selects the allowed faults,
+ * which end at {@code chaosMillis}. The nodes' options are those of the slot migration scenarios
+ * ({@link ElasticScenarios}).
  */
 public final class PlacementScenarios {
   private static final int REPLICAS = 3;
 
   /**
-   * A light workload with just enough writes to measure every disk's latency, because these runs
-   * test the planner's decisions.
+   * A light workload with just enough writes for the nodes to detect slow disks, because these runs
+   * test the planner's decisions. To deduplicate retries, requests have sequence numbers, which
+   * some clients assign themselves, and the last {@code sessionWindow} responses are kept.
    */
   private static final WorkloadPlan WORKLOAD =
       new WorkloadPlan(

@@ -58,19 +58,20 @@ public record Scenario(
     /** The balancers cache records, and additional clients check the cached reads. */
     CACHES,
     /**
-     * Redis reads bypass the cache, which would otherwise leave few reads for the leaders to serve.
+     * Redis reads bypass the balancers' caches, which would otherwise leave few reads for the
+     * leaders to serve.
      */
     UNCACHED_READS,
     /** Additional Redis clients subscribe to channels and use CLIENT TRACKING. */
     REDIS_SUBSCRIBERS,
     /**
      * An additional Redis client sends DBSIZE and FLUSHDB, and replicas sometimes restart without
-     * their stored key counters.
+     * the stored key counts that serve DBSIZE, as after an upgrade.
      */
     REDIS_KEY_COUNTS,
     /**
-     * Redis commands on just a few records use the two-phase locking protocol for large
-     * transactions, and additional clients check their atomicity.
+     * Redis commands on just a few records use the two-phase locking protocol that is normally
+     * reserved for commands too large for one commit, and additional clients check their atomicity.
      */
     LARGE_TRANSACTIONS,
     /**

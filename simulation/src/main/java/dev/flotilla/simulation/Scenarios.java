@@ -147,7 +147,8 @@ public final class Scenarios {
   static RaftOptions raft(SplittableRandom random) {
     RaftOptions defaults = RaftOptions.DEFAULT;
     // The random arguments are the append size, the bytes and appends in flight, the uncommitted
-    // and cached bytes, and whether lease reads and quiescence are enabled.
+    // and cached bytes, and whether lease reads and quiescence (no heartbeats in idle groups) are
+    // enabled.
     return new RaftOptions(
         defaults.heartbeatNanos(),
         defaults.electionTimeoutMinNanos(),
@@ -246,8 +247,9 @@ public final class Scenarios {
      */
     PLACEMENT(Store.KV_AND_MVCC, placementFaults(), true),
     /**
-     * Backups during slot migrations. Faults set some groups' replicated clocks ahead, and a
-     * relocated replica would carry that time along, so replicas are not relocated.
+     * Backups during slot migrations. Each group replicates a wall clock through its log. Faults
+     * set some of these clocks ahead, and a relocated replica would carry that time along, so
+     * replicas are not relocated.
      */
     BACKUP(Store.KV_AND_MVCC, backupFaults(), true),
     /** Like {@link #ELASTIC}, with batched writes. */

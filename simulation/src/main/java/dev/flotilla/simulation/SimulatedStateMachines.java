@@ -79,8 +79,8 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
   }
 
   /**
-   * Simulates an upgrade by rewriting the state's header in the format of release 0.5, which has no
-   * per-database key counters.
+   * Simulates an upgrade by rewriting the state's header record in the format of release 0.5, which
+   * lacks the key count of each Redis database.
    */
   private static void dropCounters(KvEngine engine) {
     ReplicatedState legacyState =
@@ -109,8 +109,8 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
   }
 
   /**
-   * Opens an engine behind a write-back cache. Keys with a two-byte prefix of at least {@code
-   * scannedPrefix} need fast range scans.
+   * Opens an engine behind a write-back cache. Stored keys whose first two bytes, read as a number,
+   * are at least {@code scannedPrefix} need fast range scans.
    */
   private KvEngine engine(Host host, String directory, int scannedPrefix) {
     return new WriteBackEngine(
@@ -121,8 +121,8 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
   }
 
   /**
-   * Returns MVCC settings with a small cleanup batch size, so that most cleanups need several
-   * batches.
+   * Returns MVCC settings with a small cleanup batch size, so that most cleanups, such as deleting
+   * the keys of expired leases, need several batches.
    */
   private static MvccSettings mvccSettings(WorkloadPlan plan) {
     return new MvccSettings(
@@ -177,7 +177,7 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
 
   /**
    * Returns the feature level, the cluster-wide version that enables new formats. Half of the seeds
-   * use the newest level, at which groups enable background expiry.
+   * use the newest level, at which groups delete expired keys in the background.
    */
   private int featureLevel() {
     return DeterministicRandom.below(random.longAt(83, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_5;

@@ -74,10 +74,16 @@ public final class Simulation {
 
   private final Scenario scenario;
   private final World world;
+
+  /** Checks the changes to the cluster state that the metadata group stores. */
   private final MetadataChecker metaChecker;
+
   private final ConvergenceCheck convergence;
   private final Workload workload;
+
+  /** Injects the faults, as in Jepsen. */
   private final Nemesis nemesis;
+
   private final @Nullable SimulatedControlPlane control;
   private final @Nullable SimulatedBackups backups;
 
@@ -211,6 +217,8 @@ public final class Simulation {
     pollForLeaderlessGroups(0);
     long chaosNanos = scenario.faultsEndMillis() * NANOS_PER_MILLI;
     if (backups != null) {
+      // This client makes numbered writes, of which every restored backup must contain a gapless
+      // prefix.
       time.at(CLIENTS_START_NANOS, backups.sequentialWriter()::start);
       backups.runUntil(chaosNanos, this::runUntil);
     }

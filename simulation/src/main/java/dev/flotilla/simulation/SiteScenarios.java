@@ -20,12 +20,14 @@ import java.util.TreeSet;
 
 /**
  * Generates simulation scenarios for clusters that span several sites (data centers), with Raft's
- * default timeouts.
+ * default timeouts. The nodes' other options are those of the slot migration scenarios ({@link
+ * ElasticScenarios}). A profile is a family of scenarios and selects the allowed faults, which end
+ * at {@code chaosMillis}.
  */
 public final class SiteScenarios {
   /**
-   * The earliest time of a fault, by which the cluster has bootstrapped and stored its {@code
-   * sites} setting.
+   * The earliest time of a fault, by which the cluster has bootstrapped and stored its list of
+   * sites.
    */
   private static final int FIRST_FAULT_MILLIS = 8_000;
 
@@ -36,6 +38,8 @@ public final class SiteScenarios {
 
   /**
    * A workload with long think times, because runs are long and a transaction takes half a second.
+   * To deduplicate retries, requests have sequence numbers, which some clients assign themselves,
+   * and the last {@code sessionWindow} responses are kept.
    */
   private static final WorkloadPlan WORKLOAD =
       new WorkloadPlan(
@@ -76,8 +80,8 @@ public final class SiteScenarios {
   }
 
   /**
-   * Returns a multi-site scenario with automatic replica placement and only the basic key-value
-   * clients.
+   * Returns a multi-site scenario with automatic replica placement ({@code PLANNER}) and only the
+   * basic key-value clients.
    */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
     ClusterPlan singleSitePlan = ElasticScenarios.cluster(topology, new SplittableRandom(~seed));

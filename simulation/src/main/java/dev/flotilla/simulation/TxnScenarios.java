@@ -15,7 +15,7 @@ import java.util.SplittableRandom;
 
 /**
  * Generates simulation scenarios that test transactions, by adding transactional clients and
- * coordinator faults to the scenarios of other profiles.
+ * coordinator faults to the scenarios of other profiles (scenario families).
  */
 public final class TxnScenarios {
   private static final int BALANCERS = 2;
@@ -77,7 +77,7 @@ public final class TxnScenarios {
               random.nextBoolean() ? Fault.Kind.COORDINATOR_DIES : Fault.Kind.COORDINATOR_STALLS,
               random.nextInt(Scenarios.FIRST_FAULT_MILLIS, base.faultsEndMillis()),
               // The duration, followed by the node, the group and the step at which the fault
-              // occurs.
+              // occurs, before or after its response.
               50 << random.nextInt(7),
               0,
               1,
@@ -96,8 +96,8 @@ public final class TxnScenarios {
    * Returns the scenario with additional clients and two balancers.
    *
    * @param clients the kind of clients to add
-   * @param largeReserve whether the nodes reserve so much disk space that a disk never fills up
-   *     completely after its free space drops below the reserve
+   * @param largeReserve whether the disk reserve (the free space below which a node rejects writes)
+   *     is so large that a run cannot use it up
    */
   public static Scenario withClients(
       Scenario.Feature clients, Scenario base, boolean largeReserve) {

@@ -11,8 +11,9 @@
  *
  * <h2>Profiles</h2>
  *
- * A run has 3 to 7 nodes, and faults are injected for 6 to 20 virtual seconds. At most one replica
- * of a group is damaged at a time. The profiles add the following:
+ * A profile is a family of scenarios. A run has 3 to 7 nodes, and faults are injected for 6 to 20
+ * virtual seconds. At most one replica of a group is damaged at a time. The profiles add the
+ * following:
  *
  * <ul>
  *   <li>{@code MVCC} compares the etcd-compatible store with a reference model.
@@ -28,14 +29,14 @@
  *   <li>{@code SITES} has two to four sites (data centers), 60 to 150 ms apart on links of 10
  *       Mbit/s or more. Sites are partitioned, slowed and destroyed during transactions and
  *       migrations. The profile checks that no change gives one site a majority of a group's
- *       voters, that leaders move to the most preferred site that can lead, and that latency alone
- *       causes no election, suspected node or aborted migration. Routers and nodes get their
- *       round-trip times from the simulator instead of measuring them.
+ *       voters, that leaders move to the operator's most preferred site that can lead, and that
+ *       latency alone causes no election, suspected node or aborted migration. Routers and nodes
+ *       get their round-trip times from the simulator instead of measuring them.
  *   <li>{@code BACKUP} injects wrong clocks, corrupts backups and kills the backup process. It
  *       checks that every consistent cut (one log position per group) restores to a gapless prefix
  *       of the writes, and that an intact backup always remains. It does not bootstrap a cluster
- *       from the restored states, and keeps the backup writer's lease outside the metadata group;
- *       the tests with real processes cover both.
+ *       from the restored states, and keeps the lease that admits one backup process at a time
+ *       outside the metadata group; the tests with real processes cover both.
  *   <li>{@code TRANSACTIONS} kills or stalls two-phase commit coordinators and lock resolvers at
  *       any step. It checks that the history is strictly serializable, and that every snapshot and
  *       restored cut contains each transaction completely or not at all.
@@ -45,15 +46,16 @@
  *       pipeline. The B+trees that store collections have at most two levels.
  *   <li>{@code LARGE} is {@code REDIS} with limits so low that a command on three to seven records
  *       runs as a large transaction (two-phase locking with write intents), in steps of one to
- *       three records. Leases expire early, delayed duplicates of steps arrive, and balancers die
- *       at each step. The profile checks that no intent or uncommitted B+tree page is left, that
- *       listings and DBSIZE see each transaction atomically, and that no expired key reappears.
- *       Commands that block their thread while waiting for a page are not simulated.
+ *       three records. The leases on these locks expire early, delayed duplicates of steps arrive,
+ *       and balancers die at each step. The profile checks that no intent or uncommitted B+tree
+ *       page is left, that listings and DBSIZE see each transaction atomically, and that no expired
+ *       key reappears. Commands that block their thread while waiting for a page are not simulated.
  *   <li>{@code CACHES} adds two balancers with read caches to runs of the other profiles. The
- *       balancers pause and query deposed leaders, and the nodes' invalidation logs are short. The
- *       profile checks that a quorum has confirmed each cached read, and that the read reflects a
- *       single instant after its start. Connections to the Redis port for stale reads must get
- *       bounded staleness, read-your-writes and monotonic reads.
+ *       balancers pause and query deposed leaders, and the nodes' logs of changed keys, from which
+ *       the caches are invalidated, are short. The profile checks that a quorum has confirmed each
+ *       cached read, and that the read reflects a single instant after its start. Connections to
+ *       the separate Redis port that serves stale reads must get bounded staleness,
+ *       read-your-writes and monotonic reads.
  * </ul>
  *
  * <h2>Extending the simulator</h2>

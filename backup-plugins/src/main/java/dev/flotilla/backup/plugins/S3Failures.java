@@ -132,6 +132,7 @@ final class S3Failures {
     }
     if (e.isClockSkewException()) {
       // A retry may succeed, because the SDK signs the next attempt with the server's time.
+      // NEVER_REACHED is the kind for a likely misconfiguration, which is retried only briefly.
       return new TargetException(Kind.NEVER_REACHED, message + ". Check this machine's clock", e);
     }
     if (status == 407) {

@@ -114,8 +114,8 @@ public final class Archive {
   }
 
   /**
-   * Reads a generation, which is empty if the target does not have it. Only the objects that look
-   * suspect in the listing are checked for damage.
+   * Reads a generation, which is empty if the target does not have it. An object is checked for
+   * damage only if the target's listing omits it, or shows it with a wrong size or in cold storage.
    */
   public Generation generation(String name) throws ArchiveException {
     IntegrityChecker integrity =
@@ -125,7 +125,7 @@ public final class Archive {
   }
 
   /**
-   * Selects the restore point for a goal.
+   * Selects the restore point for a goal, such as a time or a backup's id.
    *
    * @param generation the generation's name, or null to use the only generation that satisfies the
    *     goal

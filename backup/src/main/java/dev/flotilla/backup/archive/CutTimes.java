@@ -108,7 +108,7 @@ public final class CutTimes {
 
   /**
    * Returns the restorable ranges of labels, merging ranges that are separated only by a forward
-   * jump of the cluster's clock.
+   * jump of the metadata group's clock.
    */
   private List<RestorableRange> labelRanges() throws ArchiveException {
     List<RestorableRange> joined = new ArrayList<>();
@@ -135,8 +135,8 @@ public final class CutTimes {
   }
 
   /**
-   * Returns whether two cuts are close together by the backup process's clock, which measures the
-   * interval even if it is set wrong.
+   * Returns whether two cuts are close together by the clock of the process that archived them
+   * ({@code getClockMillis}), which measures the interval even if it is set wrong.
    */
   private boolean isNearByBackupClock(long before, long after) throws ArchiveException {
     long first = cut(before).getClockMillis();

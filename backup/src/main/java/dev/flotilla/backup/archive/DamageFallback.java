@@ -72,7 +72,7 @@ public final class DamageFallback {
       return same.get();
     }
     // A time goal means the newest restorable cut up to that time, so an earlier cut may satisfy
-    // it. Select that cut by its label (its timestamp by the cluster's clock).
+    // it. Select that cut by its label (the timestamp that identifies a cut).
     Generation intact = generation.intact();
     if (goal instanceof RestoreGoal.Time
         && intact.ranges().stream().anyMatch(range -> range.contains(point.cut().getMillis()))) {
@@ -82,8 +82,11 @@ public final class DamageFallback {
   }
 
   /**
-   * Extends a cut with the writes up to the time at which the deletion of the keys under {@code
-   * prefix} began; see {@link RollForward#to}.
+   * Extends a cut with the writes that precede a bulk deletion, so that the deleted keys can be
+   * restored with their last values; see {@link RollForward#to}.
+   *
+   * @param millis the time at which that deletion began
+   * @param prefix the key prefix that was deleted
    */
   public RestorePoint rollForward(RestorePoint cut, long millis, ByteString prefix)
       throws IOException {
@@ -216,6 +219,8 @@ public final class DamageFallback {
           && backup.getId().compareTo(point.backup().getId()) <= 0
           && !log.isEmpty()
           && log.getLast().name().last() >= lastSequence) {
+        // A point's consistent() is false if the positions in its cut() are not from one instant,
+        // as at the very end of the archived log.
         return Optional.of(
                 new RestorePoint(
                     generation.name(),

@@ -84,8 +84,8 @@ public record Generation(
   }
 
   /**
-   * Returns whether the inventory was readable. A stored inventory always names the lease that its
-   * writers must hold.
+   * Returns whether the inventory was readable. A stored inventory always has a lease name, which
+   * identifies the lock that a process must hold to write backups here.
    */
   public boolean hasInventory() {
     return !inventory.getLease().isEmpty();
@@ -124,7 +124,10 @@ public record Generation(
         .findFirst();
   }
 
-  /** Returns the chain's last sequence number according to the inventory, or 0 if there is none. */
+  /**
+   * Returns the sequence number of the chain's last segment according to the inventory, or 0 if
+   * there is none.
+   */
   public long recordedSequence(String chain) {
     return inventory.getChainsList().stream()
         .filter(extent -> extent.getChain().equals(chain))

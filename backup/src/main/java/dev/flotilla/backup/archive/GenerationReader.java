@@ -48,9 +48,9 @@ final class GenerationReader {
       problems.clear();
     }
     if (stored.isNumbered() && hasHoleBeyond(inventory, chains(objects))) {
-      // A numbered inventory lags behind the log, so it cannot show whether the hole is real. But
-      // segments are stored in order, so a second listing must include every predecessor of a
-      // segment in the first.
+      // A segment is missing from the listing. A numbered inventory is not rewritten for every
+      // segment, so it cannot show whether the hole is real. But segments are stored in order, so a
+      // second listing must include every predecessor of a segment in the first.
       Inventory.Builder extended = inventory.toBuilder();
       chains(objects)
           .forEach((chain, log) -> StoredInventory.extend(extended, chain, log.lastSequence()));

@@ -200,12 +200,14 @@ public final class Lineage {
   }
 
   /**
-   * Returns whether the generation has a label later than the cluster's backup record allows, which
-   * shows that the cluster was rolled back. The record is stored in the metadata group, so it is
-   * rolled back with the nodes' data directories. Only a lost history can have written after the
-   * record's last writer lease expired.
+   * Returns whether the generation has a label later than the cluster knows of, which shows that
+   * the nodes' data directories were replaced with older copies. A process writes to a target only
+   * while it holds a lease, so only a lost history can have written after the last recorded lease
+   * expired.
    *
-   * @param lease the name of the target's writer lease, under which the record lists the target
+   * @param record the metadata group's record of each target's lease and progress, which is rolled
+   *     back with the data directories
+   * @param lease the name of this target's lease, which is its key in the record
    */
   public static boolean isAheadOfRecord(Generation generation, BackupRecord record, String lease) {
     TargetRecord target = record.getTargetsMap().get(lease);

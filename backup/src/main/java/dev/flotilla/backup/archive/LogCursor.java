@@ -59,6 +59,7 @@ final class LogCursor {
   }
 
   private static CommittedEntry decode(String objectName, Entry entry) throws ArchiveException {
+    // Whether clients sent the entry's commands, as opposed to the cluster itself.
     boolean fromClients = false;
     List<byte[]> commands = List.of();
     switch (entry.getKind()) {

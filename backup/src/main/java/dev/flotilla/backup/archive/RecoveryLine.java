@@ -18,12 +18,13 @@ import java.util.TreeMap;
 
 /**
  * Computes a recovery line, as in rollback recovery: the position at which each group's log ends
- * for a time between two cuts (recorded consistent sets of log positions). Timestamps alone are not
+ * for a time between two cuts (recorded consistent sets of log positions). The line is used to
+ * restore keys as they were just before a bulk deletion such as FLUSHDB. Timestamps alone are not
  * enough, because the clocks of groups and balancers differ slightly:
  *
  * <ul>
- *   <li>The first deletes of a bulk deletion such as FLUSHDB may have timestamps before its start
- *       time. So the time moves back to the first such delete within the clock tolerance.
+ *   <li>The first deletes may have timestamps before the deletion's start time. So the time moves
+ *       back to the first such delete within the clock tolerance.
  *   <li>A step of two-phase commit may have an earlier timestamp than a step that caused it. So a
  *       log is rolled back until it has no step whose cause is missing.
  * </ul>

@@ -14,8 +14,8 @@ public sealed interface RestoreGoal {
   record Time(long millis) implements RestoreGoal {}
 
   /**
-   * The newest cut whose label (its timestamp by the cluster's clock) is at most {@code millis},
-   * regardless of the backup process's clock.
+   * The newest cut whose label is at most {@code millis}. A label is the timestamp that the cluster
+   * assigned to a cut, which can be ahead of the wall-clock time that {@link Time} uses.
    */
   record Label(long millis) implements RestoreGoal {}
 

@@ -16,10 +16,11 @@ import java.util.stream.Stream;
 /**
  * The input of a restore: a backup, and the archived log after it up to one position per group.
  *
- * @param generation the name of the cluster timeline that the backup belongs to
- * @param cut the position at which each group's log ends. At the end of an archive the positions
- *     are from different instants, and the timestamp is that of the last consistent cut before them
- * @param consistent whether the positions form a consistent cut, all taken at the same instant
+ * @param generation the name of the cluster timeline that the backup belongs to; each restore
+ *     starts a new timeline
+ * @param cut the position at which each group's log ends, and a timestamp
+ * @param consistent whether all positions of {@code cut} were taken at the same instant. At the end
+ *     of an archive they were not, and the timestamp is that of the last consistent cut before them
  * @param segments the log segments after the backup, in order
  * @param notices warnings for the operator that this point may not be the intended one
  */

@@ -26,14 +26,17 @@ import java.util.stream.Stream;
 
 /**
  * Resolves a {@link RestoreGoal} to a generation (timeline of the cluster), a backup, and the log
- * segments up to a cut (a consistent set of log positions, one per group). A cut has both a
- * wall-clock time and a label, which is its timestamp by the cluster's clock and can be ahead of
- * real time.
+ * segments up to a cut (a consistent set of log positions, one per group).
+ *
+ * <p>A cut's label ({@code getMillis}) is a timestamp that follows the nodes' clocks but never goes
+ * back, so it stays ahead after one of them was set too far ahead. A cut's time ({@link CutTime})
+ * is its label corrected for this, using the wall clocks of one node and of the backup process that
+ * archived the cut ({@code getClockMillis}).
  */
 final class RestorePointSelector {
   /**
-   * How far outside all archived times a requested time must be before it is interpreted by another
-   * clock.
+   * How far outside all archived times a requested time must be before it is instead interpreted as
+   * a label, or by the backup process's clock alone.
    */
   private static final long OTHER_CLOCK_MARGIN_MILLIS = Duration.ofDays(1).toMillis();
 
@@ -230,7 +233,7 @@ final class RestorePointSelector {
             .mapToLong(it -> it.name().lastCutMillis())
             .reduce(backup.getCut().getMillis(), Math::max);
     ArchivedCut.Builder end = ArchivedCut.newBuilder().setMillis(label);
-    // If labels were ahead of real time, give the end the same offset as the last such cut.
+    // If a cut's label was ahead of its time, give the end the same offset as the last such cut.
     Stream.concat(Stream.of(backup.getCut()), last.getCutsList().stream())
         .filter(cut -> CutTime.of(cut) < cut.getMillis())
         .forEach(cut -> end.setClockMillis(label - cut.getMillis() + CutTime.of(cut)));

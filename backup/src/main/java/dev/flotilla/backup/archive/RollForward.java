@@ -14,8 +14,9 @@ import java.util.List;
 
 /**
  * Extends a cut (a consistent set of log positions, one per group) with the sharded groups' writes
- * up to a given time. This lets an undelete recover the keys written in the last seconds before a
- * deletion. The groups that serve etcd's API stay at the cut.
+ * up to a given time. When an operator undoes a bulk deletion from a backup, this recovers the keys
+ * written in the last seconds before it. The MVCC groups, which serve etcd's API and are not
+ * sharded, stay at the cut.
  */
 final class RollForward {
   private RollForward() {}
@@ -35,10 +36,12 @@ final class RollForward {
       return cut;
     }
     try {
+      // A cut's estimated real time differs from its timestamp if a node's clock had been ahead.
       if (CutTime.of(cut.cut()) != cut.cut().getMillis()) {
         throw ArchiveException.refused("the cluster's time was ahead of the clocks");
       }
       RestorePoint next = nextCut(cut, archive, generation);
+      // Finds where each log must end so that no two-phase commit step lacks its cause.
       RecoveryLine line = new RecoveryLine(millis, prefix);
       archive.readLog(
           withRecentSegments(next), startPositions(cut, next), ProgressMeter.silent(), line::add);

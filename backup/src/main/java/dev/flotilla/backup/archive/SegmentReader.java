@@ -10,8 +10,9 @@ import dev.flotilla.proto.level.Levels;
 import java.util.List;
 
 /**
- * Reads archived log segments, tolerating concurrent merges by the backup service. Segments are
- * stored by generation (timeline of the cluster) and chain (gap-free run of segments).
+ * Reads archived log segments, which a running backup process may concurrently merge into larger
+ * ones. Segments are stored by generation (timeline of the cluster) and chain (gap-free run of
+ * segments).
  */
 final class SegmentReader {
   private SegmentReader() {}

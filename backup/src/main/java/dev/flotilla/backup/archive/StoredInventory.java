@@ -64,8 +64,8 @@ public record StoredInventory(
   }
 
   /**
-   * Returns whether the content is only a marker. A real inventory also names the lease that its
-   * writers must hold.
+   * Returns whether the content is only a marker. A real inventory also has a lease name, which
+   * identifies the lock that a process must hold to write backups here.
    */
   private static boolean isMarker(Inventory content) {
     return !content.getCluster().isEmpty() && content.getLease().isEmpty();

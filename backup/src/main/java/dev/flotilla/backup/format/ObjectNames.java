@@ -54,8 +54,8 @@ public final class ObjectNames {
   }
 
   /**
-   * Returns whether the name is that of the unnumbered inventory, which holds only a format marker
-   * once numbered inventories are in use.
+   * Returns whether the name is that of the unnumbered inventory. A generation either overwrites
+   * that object on each change, or stores numbered versions and keeps only a format marker in it.
    */
   static boolean isMarker(String object) {
     return object.endsWith(inventory(""));

@@ -25,9 +25,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ObjectStore {
   /**
-   * A check that runs before each attempt to write or delete, so that no retry outlives the
-   * writer's lease. The check throws {@link SourceException} (a failure of the cluster being backed
-   * up) if the lease cannot be confirmed.
+   * Confirms that this process still holds its lease, the time-limited exclusive right to write to
+   * the target. The check runs before each attempt to write or delete, so that no retry outlives
+   * the lease, and throws {@link SourceException} (a failure of the cluster being backed up) if the
+   * lease cannot be confirmed.
    */
   public interface LeaseCheck {
     void check() throws SourceException;
@@ -62,7 +63,10 @@ public final class ObjectStore {
     return target.location();
   }
 
-  /** See {@link Target#canonicalLocation}. */
+  /**
+   * Returns the location in a form that identifies the target, including any S3 endpoint; see
+   * {@link Target#canonicalLocation}.
+   */
   public String canonicalLocation() {
     return target.canonicalLocation();
   }

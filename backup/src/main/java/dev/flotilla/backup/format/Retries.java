@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.function.Consumer;
 
 /**
- * Retries calls to backup storage after transient failures, with exponential backoff. Thread-safe.
+ * Retries calls to a target (backup storage location) after transient failures, with exponential
+ * backoff. A server that has never been reached is probably misconfigured, and gets only a few
+ * attempts. Thread-safe.
  */
 public final class Retries {
   /** How long one call is retried. The timeout is long enough to outlast a server restart. */

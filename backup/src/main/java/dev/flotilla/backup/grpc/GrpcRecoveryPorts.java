@@ -51,9 +51,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the remote calls of a recovery from quorum loss over gRPC, both to individual nodes
- * and to the metadata group ({@code meta}). A {@link SeedNode} is a client that uploads a seed (the
- * recovered group's initial state) to one node. Not thread-safe.
+ * Implements the ports (remote calls and clock) of a recovery from quorum loss, using gRPC to reach
+ * both individual nodes and the metadata group ({@code meta}). A {@link SeedNode} is a client that
+ * uploads a seed (the recovered group's initial state) to one node. Not thread-safe.
  */
 public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
   private static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);

@@ -113,9 +113,11 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
   }
 
   /**
-   * Rejects an archive that extends beyond the state to which the metadata group was rolled back.
-   * The evidence is the backup record, in which that group tracks the progress of backups under the
-   * lease name that the archive's inventory (catalog) stores.
+   * Rejects an archive that extends beyond the backup progress that the metadata group has
+   * recorded. This happens if an operator has replaced the nodes' data directories with older
+   * copies.
+   *
+   * @param ports the remote calls to the cluster
    */
   void requireNotAheadOfCluster(RecoveryPorts ports) throws IOException {
     if (isExplicitGeneration) {
@@ -125,6 +127,8 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
     // has written to that listing.
     Generation generation = archive.generation(end.generation());
     BackupRecord record = ports.readBackupRecord();
+    // The record is keyed by the name of each archive's lease (its write lock), which the archive's
+    // inventory (catalog) stores.
     if (ObjectNames.generation(record.getGeneration()).equals(generation.name())
         && Lineage.isAheadOfRecord(generation, record, generation.inventory().getLease())) {
       throw divergedHistory("has cuts that this cluster does not know");
@@ -182,6 +186,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
       return LogPosition.newBuilder().setTerm(last.getTerm()).setIndex(last.getIndex()).build();
     }
 
+    /** Returns 0, because this method concerns uncommitted entries, and an archive has none. */
     @Override
     public long termAt(long index) {
       return 0;

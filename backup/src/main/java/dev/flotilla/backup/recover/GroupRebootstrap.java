@@ -50,9 +50,10 @@ record GroupRebootstrap(
 
   /**
    * Returns the position at which the new log begins, above every known term and counter (log
-   * index, revision or epoch).
+   * index, revision, or epoch, which is the version of a group's slot ownership).
    *
-   * @param stateMillis the time of the replayed state
+   * @param logs the group's surviving logs
+   * @param stateMillis the timestamp of the recovered state
    * @param minFloor a lower bound for the index
    */
   AppliedPosition origin(
@@ -144,8 +145,8 @@ record GroupRebootstrap(
   }
 
   /**
-   * Checks again that the quorum is lost, because the confirmation and the state transfer may have
-   * taken a long time.
+   * Checks again that the quorum is lost, because the operator's confirmation of the recovery and
+   * the seed's transfer may have taken a long time.
    */
   private void requireStillLost() throws IOException {
     ClusterSurvey current = survey.refresh(ports);
@@ -207,7 +208,7 @@ record GroupRebootstrap(
     initialVoters.forEach(node -> addresses.put(node, survey.address(node)));
     for (int poll = 0; poll < MAX_LEADER_POLLS; poll++) {
       // Until the members' incarnations (random replica ids) are registered, every election needs
-      // all members.
+      // all members. A settled membership is committed and not joint.
       boolean isServing =
           new NodeReports(ports.statuses(addresses))
               .leaderOf(group.getId())

@@ -26,6 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param ports the remote calls and the clock
  * @param archive the backup archive as an additional source of logs, or null to use none
+ * @param workspace the scratch space in which logs are replayed
  */
 public record GroupRecovery(
     RecoveryPorts ports,
@@ -189,7 +190,9 @@ public record GroupRecovery(
     /** The surviving logs, newest first. */
     private final List<LogSource> logs;
 
+    /** The timestamp of the last replayed entry, or 0 if no log survives. */
     private final long stateMillis;
+
     private final InitialState state;
     private final List<Integer> initialVoters;
     private final List<String> description = new ArrayList<>();
@@ -288,6 +291,7 @@ public record GroupRecovery(
     public List<String> execute() throws IOException {
       GroupRebootstrap steps =
           new GroupRebootstrap(ports, survey, group, initialVoters, workspace, progress);
+      // The origin is the position at which the group's new log begins.
       AppliedPosition origin = steps.origin(state, logs, stateMillis, request.minStartIndex());
       String source = logs.isEmpty() ? "nothing" : logs.getFirst().description();
       List<String> kept = steps.run(state, origin, source, survivingLogs.replicas(group.getId()));

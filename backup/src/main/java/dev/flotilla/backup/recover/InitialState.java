@@ -14,7 +14,10 @@ interface InitialState {
   /** Returns the warnings that the operator must see before confirming, as complete sentences. */
   List<String> warnings();
 
-  /** Returns the highest value of any counter in the state, such as a revision or an epoch. */
+  /**
+   * Returns the highest value of any counter in the state, such as a revision or the slot table's
+   * version. The recovered group's counters resume above this value.
+   */
   long highestCounter();
 
   /**

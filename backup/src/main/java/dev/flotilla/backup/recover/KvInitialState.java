@@ -105,7 +105,7 @@ final class KvInitialState implements InitialState {
 
   /**
    * Takes missing slots from the source group of a move. A source that was itself recovered has
-   * dropped the slots, but the replica copies kept by that recovery still have them.
+   * dropped the slots, but they remain in its old replicas, of which every recovery keeps copies.
    */
   private void addMoveSource(Move move, SurvivingLogs survivingLogs) throws IOException {
     GroupSpec source = state.groupSpecs().get(move.getSource());
@@ -177,7 +177,8 @@ final class KvInitialState implements InitialState {
 
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
-    // A copy at epoch 0 was never assigned slots or settings.
+    // The epoch is the version of a group's slot assignment. A copy at epoch 0 was never assigned
+    // slots or settings.
     KvSettings settings =
         copies.stream()
             .filter(copy -> copy.epoch() > 0)

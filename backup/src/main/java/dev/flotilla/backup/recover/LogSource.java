@@ -29,7 +29,10 @@ public interface LogSource {
    */
   long termAt(long index);
 
-  /** Applies the whole log. The workspace can hold at most one open replay per group. */
+  /**
+   * Applies the whole log to a state machine in the workspace (scratch space), which can hold at
+   * most one open replay per group.
+   */
   Replay replay(GroupSpec group, Workspace workspace, ProgressMeter progress) throws IOException;
 
   /**

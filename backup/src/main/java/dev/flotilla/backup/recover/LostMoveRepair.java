@@ -34,7 +34,9 @@ final class LostMoveRepair implements RecoveryPlan {
     }
   }
 
+  /** The remote calls and the clock. */
   private final RecoveryPorts ports;
+
   private final Comparison initial;
 
   private LostMoveRepair(RecoveryPorts ports, Comparison initial) {
@@ -84,8 +86,8 @@ final class LostMoveRepair implements RecoveryPlan {
     for (ReportedSlots group : ownerships) {
       epoch = Math.max(epoch, group.report().getEpoch());
     }
-    // Skip many epochs, because a client may have seen a newer slot table from the lost metadata
-    // group than any group has.
+    // Skip many epochs (slot table versions), because a client may have seen a newer table from the
+    // lost metadata group than any group has.
     return Optional.of(
         new Comparison(state, TableCorrection.of(state, ownerships, epoch + (1 << 20))));
   }

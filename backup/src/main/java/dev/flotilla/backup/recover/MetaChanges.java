@@ -41,8 +41,9 @@ final class MetaChanges {
   }
 
   /**
-   * Returns a change that stores a corrected slot table and its moves, on the condition that no
-   * move record has been written since {@code state}.
+   * Returns a change that stores a slot table and move records that were reconciled with the slots
+   * that the groups report, on the condition that no move record has been written since {@code
+   * state}.
    */
   static StateChange correct(ClusterState state, TableCorrection.Result corrected) {
     StateChange change =

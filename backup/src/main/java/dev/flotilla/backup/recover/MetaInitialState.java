@@ -39,8 +39,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the state from which the metadata group ({@code meta}) restarts after a recovery from
  * quorum loss. The state is that of the newest surviving log, with the newest layout (nodes, groups
- * and slot table) found in that log or on any node. The slot table is corrected from the sharded
- * groups' reports.
+ * and slot table) found in that log or on any node. The slot table is corrected from the slots and
+ * moves (slot migrations) that the sharded groups report, and gets a higher epoch (version).
  */
 final class MetaInitialState implements InitialState {
   private static final ByteString LAYOUT_PREFIX = ByteString.copyFromUtf8(StateKeys.PREFIX);
@@ -204,8 +204,9 @@ final class MetaInitialState implements InitialState {
   }
 
   /**
-   * Builds the state. Every layout key is rewritten at the new, higher revision, so that any
-   * conditional change based on an older state fails.
+   * Builds the state, whose log index and revision restart at {@code origin}. Every layout key is
+   * rewritten at that higher revision, so that any conditional change based on an older state
+   * fails.
    */
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty)
@@ -224,7 +225,8 @@ final class MetaInitialState implements InitialState {
     change.result().rawEntries().entries().forEach((key, entry) -> keys.put(key, entry.value()));
     KvEngine engine = empty;
     if (replayed != null) {
-      // The new backup record keeps only the ids of the earlier backup timelines, as its ancestors.
+      // The metadata group has one record that tracks the progress of backups. A recovery starts a
+      // new backup timeline, so the new record keeps only the ids of the earlier ones.
       BackupRecords.serializedChildOf(MvccRestore.valueOf(replayed.engine(), BackupRecords.KEY))
           .ifPresent(record -> keys.put(BackupRecords.KEY, record));
       deleteOldRecords(replayed);

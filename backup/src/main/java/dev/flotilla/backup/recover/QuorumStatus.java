@@ -53,12 +53,14 @@ record QuorumStatus(
             .filter(replica -> replica.getValue().getRole() == Role.ROLE_LEADER)
             .max(Comparator.comparingLong(replica -> replica.getValue().getTerm()))
             .map(Map.Entry::getKey);
-    // Until the members' incarnations (random replica ids) are registered, an election needs all
-    // voters.
+    // A new group first registers its members' incarnations (random replica ids) in its membership.
+    // Until then, an election needs all voters.
     boolean isFirstElection =
         replicas.values().stream()
             .flatMap(replica -> replica.getMembersList().stream())
             .allMatch(member -> member.getIncarnation() == 0);
+    // In joint consensus, a leaving voter is only in the old configuration, and an arriving voter
+    // only in the new one.
     boolean hasQuorum =
         isFirstElection
             ? !voters.isEmpty() && voters.stream().allMatch(canVote)

@@ -68,8 +68,8 @@ public interface RecoveryPorts {
   ClusterState readMeta() throws IOException;
 
   /**
-   * Reads the metadata group's record of backups: each storage location's writer lease and
-   * progress.
+   * Reads the metadata group's record of backups, which says for each storage location which
+   * process may write to it, and how far the logs are archived.
    */
   BackupRecord readBackupRecord() throws IOException;
 

@@ -10,8 +10,9 @@ import java.util.List;
  * @param initialVoters the voters of the recovered group, or empty to choose them automatically
  * @param acceptEmpty whether slots or an etcd keyspace with no surviving copy may start empty
  * @param acceptOpenAccess whether the metadata group may start without its users and roles
- * @param minStartIndex the minimum value at which log indexes and revisions resume, or 0 to derive
- *     it from the clock
+ * @param minStartIndex a lower bound for the value at which log indexes and revisions resume, or 0
+ *     for none. That value is normally the current time in microseconds, which exceeds all earlier
+ *     ones
  */
 public record RecoveryRequest(
     String group,

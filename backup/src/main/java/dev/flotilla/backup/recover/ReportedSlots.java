@@ -6,12 +6,12 @@ import dev.flotilla.proto.kv.v1.SlotReport;
 import java.util.BitSet;
 
 /**
- * A sharded group's report of its slots and of its moves (slot migrations). The bit sets must not
- * be modified.
+ * A sharded group's report of its slots and of its moves (slot migrations), for a recovery from
+ * quorum loss. The bit sets must not be modified.
  *
- * @param hasLeader whether the group has a leader. If not, the report comes from a copy that may be
- *     stale
- * @param frozen the slots that an outgoing move has frozen for the handover
+ * @param hasLeader whether the group has a leader. If not, the report comes from a replay of a
+ *     surviving log, and may be stale
+ * @param frozen the slots that the group owns but has stopped serving, in order to hand them over
  * @param arriving the slots of an incoming move
  */
 record ReportedSlots(

@@ -18,14 +18,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds and replays the logs from which groups can be recovered: surviving replicas, copies kept by
- * earlier recoveries, and the backup archive. Closing this object closes the replays and deletes
- * the temporary copies on the nodes.
+ * Finds and replays the logs from which groups that have lost their quorum can be recovered:
+ * surviving replicas, the copies of old replicas that earlier recoveries left on the nodes, and the
+ * backup archive. A replica is read from a temporary copy on its node. Closing this object closes
+ * the replays and deletes the temporary copies.
  */
 final class SurvivingLogs implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(SurvivingLogs.class);
 
+  /** The remote calls to the nodes. */
   private final RecoveryPorts ports;
+
   private final ClusterSurvey survey;
   private final @Nullable ArchivedLog archive;
   private final Workspace workspace;

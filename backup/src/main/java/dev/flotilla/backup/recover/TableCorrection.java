@@ -85,8 +85,9 @@ final class TableCorrection {
    * Computes the correction.
    *
    * @param known a state that the metadata group has committed
-   * @param groups all groups that can own slots; a group without surviving data has an empty report
-   * @param epoch the corrected table's epoch, which must exceed all earlier ones
+   * @param groups all groups that can own slots; a lost group's report comes from a surviving copy
+   *     of its data, or is empty
+   * @param epoch the corrected table's epoch (version), which must exceed all earlier ones
    */
   static Result of(ClusterState known, List<ReportedSlots> groups, long epoch) {
     return new TableCorrection(known, groups, epoch).correct();
@@ -234,8 +235,9 @@ final class TableCorrection {
   }
 
   /**
-   * Returns the move's record in the given phase, reconstructing it if necessary. A reconstructed
-   * commit lacks the digest of the copied records, so the source deletes them without verification.
+   * Returns the move's record in the given phase, reconstructing it if necessary. A commit normally
+   * has a digest of the migrated data, against which the source checks its copy before deleting it.
+   * A reconstructed commit lacks the digest, so that check is skipped.
    */
   private Move moveRecord(MoveSide side, int source, int target, MovePhase phase) {
     return recordOf(side.getId())
@@ -344,8 +346,8 @@ final class TableCorrection {
       int id = group.group();
       long next = group.hasLeader() ? finalEpochOf(group, moves) : lostEpochOf(id, reassigned);
       if (next != 0 && next != known.slots().epochOf(id)) {
-        // The log index at which an unrecorded move froze its slots is unknown. An overestimate
-        // only restarts watches.
+        // Watches follow slots to their new group from the log index at which they were frozen.
+        // That index is unknown for an unrecorded move, but an overestimate only restarts watches.
         long frozenIndex =
             Math.max(known.slots().frozenIndex(id), group.report().getAppliedIndex());
         epochs.put(

@@ -2,8 +2,8 @@
  * Recovery from permanent quorum loss: bootstraps a Raft group again from its newest surviving log.
  * Unlike etcd's {@code --force-new-cluster}, it compares the logs of all survivors and of the
  * backup archive. {@link dev.flotilla.backup.recover.GroupRecovery} runs the steps; the caller
- * supplies the thread, the network and the clock. Below, {@code meta} is the metadata group, and a
- * move is a slot migration.
+ * supplies the thread, the network and the clock. Below, {@code meta} is the metadata group, a move
+ * is a slot migration, and counters are values that must never go back, such as revisions.
  *
  * <pre>
  * step       where       effect
@@ -35,12 +35,12 @@
  *   <li>If the lost writes include this group's share of a transaction whose primary (first) key is
  *       in another group, that share may be missing.
  *   <li>If the lost writes include the commit, this group's share is missing, while other groups
- *       may have applied theirs. A retry with the same request number applies those shares again.
+ *       may have applied theirs. A client's retry is not deduplicated, and applies them again.
  * </ul>
  *
- * <p>If the nodes' data directories were rolled back to a copy, an archive that extends beyond that
- * copy is rejected. If {@code meta} was lost too, the rollback is detected only when a survivor of
- * the group has a later write.
+ * <p>If an operator has replaced the nodes' data directories with an older copy, an archive that
+ * extends beyond that copy is rejected. If {@code meta} was lost too, the rollback is detected only
+ * when a survivor of the group has a later write.
  */
 @NullMarked
 package dev.flotilla.backup.recover;

@@ -55,7 +55,7 @@ public final class Replay implements AutoCloseable {
     this.kind = kind;
     engine = workspace.newEngine("replayed/" + group);
     // The options do not matter here, because they only affect what a leader proposes. Nothing
-    // watches a replay, so the change history gets 0 bytes.
+    // watches a replay, so the buffer of watch events gets 0 bytes.
     machine =
         isKv()
             ? new KvStateMachine(engine, KvOptions.unassigned(), 0)
@@ -174,6 +174,7 @@ public final class Replay implements AutoCloseable {
     return name;
   }
 
+  /** Returns whether the group stores sharded keys, rather than an etcd-style MVCC keyspace. */
   public boolean isKv() {
     return kind != GroupKind.GROUP_KIND_MVCC;
   }

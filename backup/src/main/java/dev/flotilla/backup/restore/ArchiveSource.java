@@ -20,8 +20,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A {@link RestoreSource} that reads one restore point from a backup archive. The point is normally
- * a cut: one log position per group, all taken at the same instant.
+ * A {@link RestoreSource} that reads one restore point from a backup archive. The point's {@code
+ * cut()} has one log position per group. The point is {@code consistent()} if those were all taken
+ * at the same instant, which is not so when each group is restored to the end of its archived log.
  */
 public final class ArchiveSource implements RestoreSource {
   private static final String INCONSISTENT_END_WARNING =
@@ -31,7 +32,10 @@ public final class ArchiveSource implements RestoreSource {
 
   private final Archive archive;
   private final Runnable release;
+
+  /** Reaches the same point from an earlier backup if a stored object is damaged. */
   private final DamageFallback fallback;
+
   private final boolean preservesAtomicity;
   private RestorePoint point;
   private @Nullable ReplayedGroups replayed;
@@ -66,8 +70,9 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   /**
-   * Advances the restore point from the selected cut to the time at which the deletion of a key
-   * prefix began, so that an undelete recovers the last writes before it.
+   * Advances the restore point for {@code flotilla undelete}, which recovers keys that a user has
+   * deleted by prefix. The point then includes the writes up to {@code millis}, when that deletion
+   * began.
    */
   public void rollForward(long millis, ByteString prefix) throws IOException {
     point = fallback.rollForward(point, millis, prefix);
@@ -92,11 +97,15 @@ public final class ArchiveSource implements RestoreSource {
     return point.backup().getCluster();
   }
 
+  /**
+   * Returns the point's time on the source cluster's replicated clock, to which expiry times refer.
+   */
   @Override
   public long clusterClockMillis() {
     return point.cut().getMillis();
   }
 
+  /** Returns the point's real time, which is earlier if the replicated clock was ahead. */
   @Override
   public long wallClockMillis() {
     return CutTime.of(point.cut());

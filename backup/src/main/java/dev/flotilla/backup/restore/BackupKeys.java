@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads the sharded keys of a replayed backup, without a cluster. Slot migrations and transactions
- * that were in flight are resolved as in a restore. Only the groups that take part in a migration
- * are copied.
+ * that were in flight are resolved as in a restore. The slots of groups that take part in a
+ * migration are copied into a scratch engine, and all others are read in place.
  */
 public final class BackupKeys implements AutoCloseable {
   private static final int PAGE_BYTES = 256 << 10;
@@ -81,8 +81,8 @@ public final class BackupKeys implements AutoCloseable {
   private static KvRestore restoreOf(BitSet slots, AppliedPosition origin) {
     List<SlotRange> ranges =
         slots.stream().mapToObj(slot -> new SlotRange(slot, slot + 1)).toList();
-    // The zeros mean that expiry times are not shifted, and that no migration id is marked as
-    // outdated.
+    // The restored state starts at the log position origin. The zeros leave expiry times unchanged,
+    // and fence off no earlier slot migration.
     return new KvRestore(origin, origin.index(), KvSettings.DEFAULT, ranges, 0, 0);
   }
 

@@ -4,8 +4,8 @@ import dev.flotilla.raft.fsm.AppliedPosition;
 
 /**
  * Computes the floor: the value at which the counters of a restored group (log indexes, revisions
- * and epochs) resume. The floor must exceed the counters of lost writes, which no backup records,
- * and those of every earlier restore.
+ * and slot table versions) resume. The floor must exceed the counters of lost writes, which no
+ * backup records, and those of every earlier restore.
  *
  * <p>No counter grows by a million per second, so a counter below the current time in microseconds
  * since 1970 stays below it. The current time is therefore a safe floor. A higher value is used

@@ -33,11 +33,12 @@ import java.util.SortedMap;
 import java.util.function.Consumer;
 
 /**
- * Builds the initial states of a new cluster from the replayed groups of a backup. Slots are
- * redistributed to their owners in the new cluster. Keyspaces (the MVCC groups that serve etcd's
- * API) are restored whole and matched by name; a keyspace that the backup lacks starts empty, and
- * the metadata group ({@code meta}) is rebuilt. Committed transactions are completed, and all
- * others are dropped.
+ * Builds the initial states of a new cluster from the replayed groups of a backup. A {@link Replay}
+ * is one old group with its log applied up to the restore point, and a {@code KvCopy} reads a
+ * sharded group's stored state. Slots are redistributed to their owners in the new cluster.
+ * Keyspaces (the MVCC groups that serve etcd's API) are restored whole and matched by name; a
+ * keyspace that the backup lacks starts empty, and the metadata group ({@code meta}) is rebuilt.
+ * Committed transactions are completed, and all others are dropped.
  */
 public final class Rebuild {
   private static final long MICROS_PER_MILLI = 1_000;
@@ -72,7 +73,10 @@ public final class Rebuild {
   private final ProgressMeter progress;
   private final SlotSources slots;
 
-  /** The two-phase commit decisions that were recorded at the restore point. */
+  /**
+   * The two-phase commit decisions that were recorded at the cut (the restore point: one log
+   * position per group).
+   */
   private final CutDecisions decisions;
 
   /** The position at which the logs of the new groups begin. */
@@ -95,7 +99,8 @@ public final class Rebuild {
     this.workspace = workspace;
     this.progress = progress;
     slots = new SlotSources(oldGroups);
-    // Read the transaction decisions first, because building a group in place deletes them.
+    // Read the transaction decisions first, because reusing an old group's engine for a new group
+    // deletes them.
     decisions = CutDecisions.of(slots::of);
     origin = origin();
     settings = settings();
@@ -106,7 +111,7 @@ public final class Rebuild {
    *
    * @param oldGroups the replayed groups, which are consumed: their engines may be reused for the
    *     new groups
-   * @param initialState the initial cluster state that the new cluster file defines
+   * @param initialState the initial cluster state that the new cluster's configuration file defines
    */
   public static RestoredCluster of(
       List<Replay> oldGroups,
@@ -173,6 +178,10 @@ public final class Rebuild {
     return group.getKind() != GroupKind.GROUP_KIND_MVCC;
   }
 
+  /**
+   * Returns a log position above the old cluster's terms and counters (such as log indexes and
+   * revisions).
+   */
   private AppliedPosition origin() {
     long highest = slots.highestCounter();
     long highestTerm = 0;
@@ -230,7 +239,8 @@ public final class Rebuild {
     KvEngine engine = newEngine(meta);
     SortedMap<String, ByteString> keys =
         RestoredMeta.keys(initialState, origin, options.generation(), settings, access);
-    // The new backup record keeps only the ids of the earlier timelines, as its ancestors.
+    // The metadata group has a record of the cluster's backups. The new record keeps only the ids
+    // of the earlier timelines, as its ancestors.
     BackupRecords.serializedChildOf(readOldMeta(BackupRecords.KEY))
         .ifPresent(record -> keys.put(BackupRecords.KEY, record));
     readOldMeta(StateKeys.QUOTAS).ifPresent(quotas -> keys.put(StateKeys.QUOTAS, quotas));
@@ -275,8 +285,8 @@ public final class Rebuild {
   private void buildKv(GroupLayout group, GroupFiller filler) throws IOException {
     long nowMillis = options.nowMicros() / MICROS_PER_MILLI;
     long shiftMillis = options.shiftTtl() ? Math.max(0, nowMillis - options.stateMillis()) : 0;
-    // The first log index also serves as the slot table's epoch. The id of the last migration is 0
-    // (none).
+    // The first log index also serves as the slot table's epoch (version). The id of the last slot
+    // migration is 0 (none).
     KvRestore restore =
         new KvRestore(
             origin,

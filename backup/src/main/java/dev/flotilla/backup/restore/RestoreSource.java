@@ -23,12 +23,15 @@ public interface RestoreSource extends AutoCloseable {
   /** Returns the name of the cluster that the data comes from, or an empty string for RDB files. */
   String cluster();
 
-  /** Returns the point's time by the source cluster's clock, to which its expiry times refer. */
+  /**
+   * Returns the restore point's time by the source cluster's clock: the replicated time against
+   * which its keys expire, which follows the nodes' wall clocks but never goes back.
+   */
   long clusterClockMillis();
 
   /**
-   * Returns the real time of the point, which is earlier than {@link #clusterClockMillis} if the
-   * cluster's clock was ahead.
+   * Returns an estimate of the restore point's actual time. This is earlier than {@link
+   * #clusterClockMillis} if a fast wall clock had pushed the replicated time ahead.
    */
   default long wallClockMillis() {
     return clusterClockMillis();

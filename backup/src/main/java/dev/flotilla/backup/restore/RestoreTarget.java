@@ -39,7 +39,7 @@ public final class RestoreTarget {
   /**
    * Creates an instance.
    *
-   * @param distributor sends seeds to all nodes of the cluster file
+   * @param distributor sends seeds to all nodes in the cluster's configuration file
    * @param initialState the initial cluster state that the file defines
    */
   public RestoreTarget(SeedDistributor distributor, ClusterState initialState) {

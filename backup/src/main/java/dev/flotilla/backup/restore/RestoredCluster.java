@@ -14,8 +14,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The initial states of a restored cluster's groups. Some engines belong to the replays of the
- * backup, which must stay open.
+ * The initial states of a restored cluster's groups. Some groups reuse the storage engine into
+ * which the backup was replayed, so the {@link RestoreSource} must stay open.
  *
  * @param origin the log position of every state, whose index exceeds all indexes and revisions of
  *     the old cluster
@@ -35,6 +35,7 @@ public record RestoredCluster(
   /**
    * The initial state of one group.
    *
+   * @param layout the group's id, name, kind and members
    * @param bytes the total size of the keys and values
    */
   public record Group(GroupLayout layout, KvEngine engine, long keys, long bytes) {}

@@ -23,7 +23,7 @@ final class RestoredMeta {
   /**
    * Returns the keys and their values.
    *
-   * @param initialState the initial cluster state that the cluster file defines
+   * @param initialState the initial cluster state that the cluster's configuration file defines
    * @param origin the position at which the restored logs begin
    * @param generation the random id of the new cluster's timeline
    */
@@ -34,6 +34,8 @@ final class RestoredMeta {
       KvSettings settings,
       AccessTable access) {
     SortedMap<String, MessageLite> changed = new TreeMap<>();
+    // The slot table's epoch (version), and the epoch at which each group's slots last changed,
+    // restart at the first log index.
     ClusterLayout.Builder table =
         initialState.slotTableRecord().toBuilder().setEpoch(origin.index());
     for (GroupLayout group : initialState.groups().values()) {
@@ -49,8 +51,8 @@ final class RestoredMeta {
     }
     changed.put(StateKeys.SLOTS, table.build());
     changed.put(StateKeys.SETTINGS, settings.toProto());
-    // Write even an empty access table, because a running balancer replaces its rules only after a
-    // newer write.
+    // Write the table of users and roles even if it is empty, because a running balancer replaces
+    // its copy only after a newer write.
     changed.put(StateKeys.ACCESS, access);
 
     SortedMap<String, ByteString> keys = new TreeMap<>();

@@ -74,6 +74,10 @@ final class SlotSources {
     return supplied.equals(group.ownedSlots());
   }
 
+  /**
+   * Returns the highest log index, revision or epoch (slot table version) in the backup's sharded
+   * groups.
+   */
   long highestCounter() {
     long highest = groups.values().stream().mapToLong(KvCopy::highestCounter).max().orElse(0);
     for (long revision : revisions) {
@@ -83,7 +87,8 @@ final class SlotSources {
   }
 
   /**
-   * Rejects a backup that lacks a slot, unless the slot's first owner had not been initialized yet.
+   * Rejects a backup that lacks a slot, unless the slot's owner had not yet received its first slot
+   * assignment (its epoch is 0).
    */
   void requireAllSlots(List<Replay> replayed) throws IOException {
     Optional<ByteString> stored =

@@ -108,7 +108,8 @@ public final class SnapshotSource implements RestoreSource {
       throw withFileName(e);
     }
     progress.end();
-    // The group id 1 is arbitrary, because a restore matches keyspaces by name.
+    // A Replay holds one backed-up group's state. The group id 1 is arbitrary, because a restore
+    // matches keyspaces by name.
     Replay keyspace = new Replay(workspace, 1, header.getGroupName(), GroupKind.GROUP_KIND_MVCC);
     replay = keyspace;
     keyspace.install(directory);

@@ -16,9 +16,9 @@ import java.util.function.Consumer;
  * The continuous backup service behind {@code backup run}. Its three tasks collect the groups' logs
  * and cuts (consistent sets of log positions) into a local spool, upload the spool to the target
  * (backup storage location), and take and prune backups. If the cluster turns out to have been
- * rolled back, the service continues in a new generation (a separate timeline in the target).
- * Within a generation, the log is stored in chains (gap-free runs of segments), which an inventory
- * (catalog) lists.
+ * rolled back (its data directories replaced by older copies), the service continues in a new
+ * generation (a separate timeline in the target). Within a generation, the log is stored in chains
+ * (gap-free runs of segments), which an inventory (catalog) lists.
  */
 public final class ArchiveService {
   /** The maximum number of times that a shutdown fills and drains the spool. */
@@ -43,9 +43,9 @@ public final class ArchiveService {
   /**
    * Creates the service and reads the target, which must be reachable.
    *
-   * @param session the leased write access to the target
-   * @param logReads the executor for reading the groups' logs. Must differ from the archive's
-   *     executor, whose threads may all be blocked on the target
+   * @param session the connection to the cluster, and exclusive write access to the target
+   * @param logReads the executor for reading the groups' logs. Must differ from the executor that
+   *     accesses the target, whose threads may all be blocked
    * @param spoolDirectory a local directory that is used for this target only
    * @param log receives messages for operators, from any task
    */

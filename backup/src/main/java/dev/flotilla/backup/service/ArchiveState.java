@@ -19,8 +19,13 @@ import org.jspecify.annotations.Nullable;
  */
 final class ArchiveState {
   private String backupChain = "";
+
+  /** The time of the newest backup whose subsequent log, in {@link #backupChain}, is complete. */
   private long backupMillis;
+
+  /** The time of the newest intact backup, whether or not its subsequent log is complete. */
   private long newestBackupMillis;
+
   private long restorableMillis;
 
   /**
@@ -33,7 +38,10 @@ final class ArchiveState {
   private long uploadedCutMillis;
   private long gaps;
 
-  /** The damaged segments, which are remembered because merging detects each one only once. */
+  /**
+   * The damaged segments, which are remembered because the task that merges small segments reports
+   * each one only once.
+   */
   private final Set<SegmentName> knownDamaged = new HashSet<>();
 
   private String brokenChain = "";

@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * archived log segments) of an earlier run. Segments contain cuts (consistent restore points),
  * whose timestamps are called labels.
  *
- * @param end the end of that chain, in the local spool or in backup storage, or null if a new chain
- *     must begin
+ * @param end the end of that chain, in the spool (the local queue of segments awaiting upload) or
+ *     in backup storage, or null if a new chain must begin
  * @param newestChain the greatest chain name, or empty if there is no chain
  * @param gapReason why the chain cannot be continued
  */
@@ -32,8 +32,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
    * Decides whether to continue the newest chain.
    *
    * @param generation the stored contents of the cluster's current timeline
-   * @param divergenceReason the evidence that the cluster was rolled back, or empty if there is
-   *     none
+   * @param divergenceReason the evidence that the nodes' data directories were rolled back to an
+   *     older copy, or empty if there is none
    */
   static ChainResumption find(
       WriterSession session, Generation generation, Spool spool, String divergenceReason)
@@ -61,8 +61,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
                 .mapToLong(backup -> backup.getNextSequence() - 1)
                 .max()
                 .orElse(0));
-    // A segment may be reported to the cluster before it is recorded in the inventory (the stored
-    // catalog).
+    // Each run reports its progress to the cluster, and may report a segment before recording it in
+    // the inventory (the catalog in backup storage).
     ArchiveProgress reported = session.previousWriterProgress();
     if (last.isEmpty()
         || last.get().last() < requiredSequence

@@ -39,7 +39,10 @@ final class GenerationArchiver {
   private static final Duration IDLE_DELAY = Duration.ofMillis(100);
   private static final Duration LEVEL_REFRESH_INTERVAL = Duration.ofMinutes(1);
 
-  /** The maximum number of segments uploaded before the inventory and the cluster are updated. */
+  /**
+   * The maximum number of segments uploaded before the inventory is updated and progress is
+   * reported to the cluster.
+   */
   private static final int UPLOAD_BATCH = 8;
 
   private final WriterSession session;
@@ -72,8 +75,9 @@ final class GenerationArchiver {
   /**
    * Creates the archiver and reads the target, which must be reachable.
    *
-   * @param divergenceReason the evidence that the cluster was rolled back, or empty if there is
-   *     none
+   * @param session the connection to the cluster (the source), and write access to the target
+   * @param divergenceReason the evidence that the nodes' data directories were rolled back to an
+   *     older copy, or empty if there is none
    * @param gaps the number of log gaps that the service has seen so far
    */
   GenerationArchiver(
@@ -191,8 +195,8 @@ final class GenerationArchiver {
 
   /**
    * Refreshes the feature level (the cluster-wide format version) only periodically, because the
-   * query waits for nodes that are down. A new group forces a refresh, because a stale level would
-   * end the chain needlessly.
+   * query waits for nodes that are down. A new group forces a refresh, because adding a group ends
+   * the chain unless the level is known to be at least that of release 0.4.
    */
   private void refreshLevel(Cut cut) throws SourceException {
     if (clock.nanoTime() - levelRefreshedNanos >= LEVEL_REFRESH_INTERVAL.toNanos()

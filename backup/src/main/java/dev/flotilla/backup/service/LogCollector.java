@@ -34,9 +34,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies the groups' committed log entries, and cuts (consistent sets of log positions, one per
- * group), into segments in the backup service's local spool. Consecutive segments form a chain; a
- * gap in any group's log ends the chain, and the next cut begins a new one. Only one thread may
- * collect, but any thread may call {@link #end()} and {@link #newestChain()}.
+ * group), into segments in the backup service's local spool (its upload queue). Consecutive
+ * segments form a chain; a gap in any group's log ends the chain, and the next cut begins a new
+ * one. Only one thread may collect, but any thread may call {@link #end()} and {@link
+ * #newestChain()}.
  */
 final class LogCollector {
   /** Receives the reason when a gap ends a chain. */
@@ -414,8 +415,7 @@ final class LogCollector {
 
   /**
    * Raises the segment's feature level to the level that the entry's commands need, so that older
-   * releases reject the segment. An upgrade may have been finalized since the level was last
-   * queried.
+   * releases reject the segment. The cluster's level may have risen since it was last queried.
    */
   private void raiseLevel(Entry entry) {
     if (entry.getKind() != EntryKind.ENTRY_KIND_COMMAND) {

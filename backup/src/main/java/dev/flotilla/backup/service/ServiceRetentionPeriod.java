@@ -7,10 +7,11 @@ import dev.flotilla.raft.env.Clock;
 import java.time.Duration;
 
 /**
- * The backup service's retention period, extended so that a clock jump does not expire backups. On
- * a single machine the cluster and the service share a clock, and a forward jump looks like a gap
- * in the restorable times. A gap therefore counts as at most a tenth of the period. The times are
- * those of one {@link Generation} (the stored backups and logs of one timeline of the cluster).
+ * The backup service's retention period, which counts back from the time that the cluster reports
+ * ({@code clusterMillis}) and is extended so that a clock jump does not expire backups. On a single
+ * machine the cluster and the service share a clock, and a forward jump looks like a gap in the
+ * restorable times. A gap therefore counts as at most a tenth of the period. The times are those of
+ * one {@link Generation} (the stored backups and logs of one timeline of the cluster).
  */
 final class ServiceRetentionPeriod implements Pruner.RetentionPeriod {
   private static final int GAPS_PER_PERIOD = 10;

@@ -51,7 +51,8 @@ public final class ServiceTask {
    * Runs the task once, blocking until it is done. Must not be called concurrently.
    *
    * @return how long to wait before the next call
-   * @throws IOException only if the service must stop, as when another writer has taken its lease
+   * @throws IOException only if the service must stop, as when another process has taken over its
+   *     lease (the exclusive right to write to the backup location)
    */
   public Duration step() throws IOException {
     try {
@@ -106,7 +107,7 @@ public final class ServiceTask {
 
   /**
    * Returns whether the cluster being backed up (the source) has rejected the service, or has given
-   * its lease to another writer.
+   * the service's lease to another process.
    */
   private static boolean isFatal(IOException failure) {
     return failure instanceof SourceException cluster

@@ -41,7 +41,8 @@
  * </ul>
  *
  * <p>The service needs both the cluster and the target to start. Afterwards it logs each failure
- * and retries, unless the cluster denies it access or another writer has taken over.
+ * and retries, unless the cluster denies it access or another backup process has taken over the
+ * target.
  */
 @NullMarked
 package dev.flotilla.backup.service;

@@ -28,8 +28,9 @@ import java.util.stream.Stream;
 /**
  * A {@link Target} (backup storage location) in a file system directory, following symbolic links.
  * An object is written under a temporary name, synced and renamed. The remains of an interrupted
- * write are listed with the suffix {@link #TEMP_SUFFIX}, so that pruning finds them. Objects
- * contain user data, so only their owner may read them ({@link PrivateFiles}).
+ * write are listed with the suffix {@link #TEMP_SUFFIX}, so that they are found and deleted when
+ * old backups are pruned. Objects contain user data, so only their owner may read them ({@link
+ * PrivateFiles}).
  */
 public final class DirectoryTarget implements Target {
   public static final String TEMP_SUFFIX = ".tmp";

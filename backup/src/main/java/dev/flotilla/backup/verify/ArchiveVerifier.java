@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
  * Verifies the backups of a set of generations (timelines of a cluster). Reads every object that a
  * restore may need, and checks that each group's log is contiguous from each checkpoint to the end
  * of its chain (gap-free run of segments). Verification continues after damage, so that one run
- * reports all of it.
+ * reports all of it. A restore point is a backup (a checkpoint of each group) plus the archived log
+ * to replay on top of it.
  */
 public final class ArchiveVerifier {
   /** An additional check, such as a replay, of a restore point whose objects are intact. */

@@ -10,8 +10,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Verifies a restore point by replaying it through the state machines, comparing their hashes with
- * the recorded ones, and checking every record against the hashes, counts and indexes.
+ * Verifies a restore point (a backup plus archived log) by replaying it through the state machines
+ * in a scratch workspace. Each state's hash must equal the one in the backup storage, and a scan of
+ * its records must agree with the hash, counts and indexes that the state machine maintains.
  */
 public record ReplayCheck(Archive archive, Workspace workspace, ProgressMeter progress)
     implements ArchiveVerifier.PointCheck {

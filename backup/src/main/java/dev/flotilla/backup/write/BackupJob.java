@@ -147,7 +147,8 @@ public final class BackupJob {
       BackupManifest.Builder manifest;
       try {
         manifest = capture(generation, checkpoints, upload);
-        // The marker keeps pruning from deleting the files of an interrupted backup.
+        // A start marker is an empty object that keeps pruning (the deletion of unneeded objects)
+        // from deleting the files of an interrupted backup.
         markers.start(manifest.getId());
         copyingCheckpoints = true;
         copyFiles(manifest, checkpoints, upload);
@@ -261,8 +262,9 @@ public final class BackupJob {
   }
 
   /**
-   * Returns an unused backup id. Two cuts may have the same timestamp, because the cluster's clock
-   * stalls after a node's clock was ahead.
+   * Returns an unused backup id. Two cuts may have the same timestamp, because timestamps come from
+   * the metadata group's replicated clock, which stalls instead of going back after a node's clock
+   * was ahead.
    */
   private static String unusedId(Generation generation, long cutMillis) {
     Set<String> taken = generation.backupIds();

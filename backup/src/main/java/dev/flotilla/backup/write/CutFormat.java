@@ -7,7 +7,8 @@ import dev.flotilla.proto.source.v1.CutGroup;
 
 /**
  * Converts a cut (a consistent set of log positions, one per group) from the nodes' wire format to
- * the backup storage format. The cut's label is its timestamp by the metadata group's clock.
+ * the backup storage format. The cut's label is its timestamp by the metadata group's replicated
+ * clock, and its {@code clockMillis} is the wall clock of that group's leader.
  */
 public final class CutFormat {
   private CutFormat() {}

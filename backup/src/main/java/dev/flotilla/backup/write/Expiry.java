@@ -84,7 +84,8 @@ final class Expiry {
 
   /**
    * Returns whether a backup's log may extend into the retention period. A log with a missing
-   * segment is assumed to, because the segment may only be missing from the listing.
+   * segment is assumed to, because the segment may only be missing from the storage's object
+   * listing.
    */
   private boolean overlapsRetention(BackupManifest backup, long logEndMillis) {
     long logMillis = logEndMillis - backup.getCut().getMillis();

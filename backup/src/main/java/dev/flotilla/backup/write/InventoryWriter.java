@@ -19,11 +19,12 @@ import java.util.function.Consumer;
 /**
  * Maintains the inventory of a generation (timeline of the cluster): the catalog of the backups and
  * logs that must exist in backup storage. The inventory is either one object that is overwritten,
- * or a series of numbered objects plus a format marker under the unnumbered name.
+ * or a series of numbered objects plus a marker under the unnumbered name, which identifies the
+ * format.
  *
- * <p>The inventory also identifies its writer. This detects a writer that belongs to a clone of the
- * cluster, which the writer lease in the cluster's metadata cannot exclude; the writer that started
- * later wins. Thread-safe.
+ * <p>A lease in the cluster's metadata admits one writer at a time, but cannot exclude a writer
+ * that belongs to a clone of the cluster. The inventory therefore records its writer's token and
+ * start time as well as the lease's name; the writer that started later wins. Thread-safe.
  */
 final class InventoryWriter {
   /**

@@ -14,8 +14,9 @@ final class NoLogArchive implements BackupJob.LogArchive {
   private final WriterSession session;
 
   /**
-   * The report to the cluster. The nodes retain a group's log after its {@code archived} index, or
-   * all of the log if the group is not listed.
+   * The progress that this backup reports to the cluster. The nodes retain a group's log after its
+   * {@code archived} index, or all of the log if the group is not listed. The newest restorable
+   * time equals the newest backup's time, because no later log is archived.
    */
   private final ArchiveProgress.Builder progress = ArchiveProgress.newBuilder();
 

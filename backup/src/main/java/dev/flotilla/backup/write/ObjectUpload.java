@@ -32,8 +32,8 @@ final class ObjectUpload {
   private final Map<String, Target.ObjectInfo> existing = new HashMap<>();
 
   /**
-   * The uploads of this backup, by default object name. The backup fails unless all of them
-   * succeed.
+   * The uploads of this backup, keyed by the default object name, which is derived from the
+   * content. The backup fails unless all of them succeed.
    */
   private final Map<String, Upload> uploads = new ConcurrentHashMap<>();
 

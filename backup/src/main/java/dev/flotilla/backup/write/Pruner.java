@@ -56,8 +56,8 @@ public final class Pruner {
   /**
    * Prunes with a fixed retention period.
    *
-   * @param cutoffListener receives the start of the period, by the earlier of the cluster's and the
-   *     local clock, before anything is deleted
+   * @param cutoffListener receives the start of the period, by the earlier of the metadata group's
+   *     replicated clock (the cluster time) and this process's clock, before anything is deleted
    */
   public PruneResult prune(Duration retention, Consumer<Instant> cutoffListener)
       throws IOException {
@@ -67,15 +67,15 @@ public final class Pruner {
   /**
    * Prunes with a computed retention period.
    *
-   * @param liveChain supplies the chain (gap-free run of log segments) to which the backup service
-   *     is appending
+   * @param liveChain supplies the chain (gap-free run of log segments) to which continuous log
+   *     archiving is appending
    */
   public PruneResult prune(
       RetentionPeriod period, Supplier<String> liveChain, Consumer<Instant> cutoffListener)
       throws IOException {
     Generation generation = read();
-    // Read the chain and the clocks after the listing, so that nothing in the listing is newer than
-    // they are.
+    // Read the chain and the clocks after listing the target's objects, so that nothing in the
+    // listing is newer than they are.
     String chain = liveChain.get();
     long clusterMillis = clusterMillis();
     long localMillis = session.clock().wallMillis();
@@ -180,8 +180,8 @@ public final class Pruner {
 
   /**
    * Returns whether another cluster appears to be writing {@code other}, judging by the time of its
-   * newest cut (consistent restore point). A restored cluster may run alongside the original, which
-   * holds a separate lease.
+   * newest cut (consistent restore point). A restored cluster may run alongside the original, and a
+   * cluster's lease on the target excludes only that cluster's other writers.
    */
   private boolean isStillWritten(Generation other, Generation current) {
     long newest = other.newestMillis();
@@ -190,7 +190,8 @@ public final class Pruner {
   }
 
   private PruneResult dropGeneration(Generation other) throws IOException {
-    // All backups expire. The empty strings below mean that no live chain or start marker is kept.
+    // All backups expire. The empty strings below mean that no live chain or marker of an
+    // interrupted backup is kept.
     SortedSet<String> all = other.backupIds();
     if (dryRun) {
       return dryRunResult(RetentionPlan.forExpired(other, all, "", ""), new TreeSet<>(), Map.of());
@@ -215,7 +216,8 @@ public final class Pruner {
       String liveChain,
       long clusterMillis)
       throws IOException {
-    // The start marker of an interrupted backup protects the objects that it has already uploaded.
+    // A backup first stores a start marker, which protects its uploaded objects if it is
+    // interrupted.
     String marker = StartMarkers.pending(generation, clusterMillis).orElse("");
     Function<SortedSet<String>, RetentionPlan> planFor =
         ids -> {
@@ -253,8 +255,8 @@ public final class Pruner {
   }
 
   /**
-   * Adds the newest backup reported to the cluster to the inventory, in case the listing omitted
-   * it.
+   * Adds to the inventory the newest backup that the previous writer recorded in the metadata
+   * group, in case the listing omitted that backup.
    */
   private void recordReportedBackup(Generation generation) throws IOException {
     String id = ObjectNames.backupId(session.previousWriterProgress().getBackupMillis());

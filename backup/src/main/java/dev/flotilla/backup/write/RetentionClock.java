@@ -11,9 +11,10 @@ import java.util.function.ToLongFunction;
 
 /**
  * Computes the ages of the backups in a generation (timeline of the cluster) from two clocks: the
- * cluster's, and the local clock of the backup process. Each clock is compared with its own reading
- * at the time of the backup, and the smaller age is used. A single wrong clock therefore cannot
- * expire a backup early. Both readings are stored in the backup's cut (its restore point).
+ * cluster's (the replicated clock of its metadata group), and the local clock of the backup
+ * process. Each clock is compared with its own reading at the time of the backup, and the smaller
+ * age is used. A single wrong clock therefore cannot expire a backup early. Both readings are
+ * stored in the backup's cut (its restore point).
  *
  * <p>A reading in the future must have been wrong. Such a backup is considered as old as the next
  * backup taken.
@@ -27,8 +28,8 @@ final class RetentionClock {
    *
    * @param clusterMillis the cluster's clock
    * @param localMillis the local clock, or 0 if it was not recorded or the manifest is unreadable
-   * @param position the index in the inventory, which lists backups in the order in which they were
-   *     added
+   * @param position the index in the generation's inventory (stored catalog), which lists backups
+   *     in the order in which they were added
    */
   private record Reading(String id, long clusterMillis, long localMillis, int position) {}
 
@@ -80,7 +81,7 @@ final class RetentionClock {
 
   /**
    * Returns whether a cluster timestamp is in the future. The cluster's clock never goes back, so
-   * such a timestamp comes from a history that was rolled back.
+   * such a timestamp comes from before the nodes' data was reset to an earlier copy.
    */
   boolean isFuture(long clusterMillis) {
     return clusterMillis > clusterNowMillis + TOLERANCE_MILLIS;

@@ -36,9 +36,10 @@ record RetentionPlan(
   /**
    * Returns a plan that deletes the expired backups, and everything that no other backup needs.
    *
-   * @param liveChain the chain to which the backup service is appending, or empty if there is none
-   * @param marker the start marker of an interrupted backup, whose unreferenced objects must be
-   *     kept, or empty if there is none
+   * @param liveChain the chain to which continuous log archiving is appending, or empty if there is
+   *     none
+   * @param marker the name of the object that an interrupted backup stored at its start so that its
+   *     unreferenced uploads are kept, or empty if there is none
    */
   static RetentionPlan forExpired(
       Generation generation, SortedSet<String> expired, String liveChain, String marker) {
@@ -77,8 +78,8 @@ record RetentionPlan(
       if (segment.isPresent()) {
         SegmentName it = segment.get();
         long end = generation.chain(it.chain()).lastSequence();
-        // Keep a chain's last segment, from which the service resumes, and the temporary file of
-        // the next one, which it may be writing. A segment covers the sequence numbers first() to
+        // Keep a chain's last segment, from which archiving resumes, and the temporary file of the
+        // next one, which it may be writing. A segment covers the sequence numbers first() to
         // last().
         unused =
             chains.contains(it.chain())
@@ -104,7 +105,7 @@ record RetentionPlan(
 
   /**
    * Returns a plan that deletes only objects referenced by known manifests. Other objects may
-   * belong to a backup that neither the listing nor the inventory has shown.
+   * belong to a backup that neither the storage's object listing nor the inventory has shown.
    */
   RetentionPlan onlyReferencedObjects(Generation generation) {
     Set<String> referenced = referencedObjects(generation);

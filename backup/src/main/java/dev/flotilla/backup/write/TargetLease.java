@@ -20,19 +20,19 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The writer lease of a target (backup storage location), which is stored in the cluster's metadata
- * group. A path or URL cannot identify the lease, because one target has many spellings, and two
- * targets may have the same one. So the lease's name is kept in the target's inventory (catalog). A
- * copy of the target has the same name there, but lacks the restore points reported under the lease
- * since, and then gets a separate lease.
+ * The lease that admits one writer at a time to a target (backup storage location). The lease is
+ * stored in the cluster's metadata group. A path or URL cannot identify the lease, because one
+ * target has many spellings, and two targets may have the same one. So the lease's name is kept in
+ * the target's inventory (catalog). A copy of the target has the same name there, but lacks the
+ * restore points reported under the lease since, and then gets a separate lease.
  *
- * <p>The cluster's backup record holds each lease and the progress reported under it. A label is
- * the timestamp of a restore point.
+ * <p>The metadata group's backup record holds each lease, and the times of the newest backup and
+ * restore point that its holders have reported. A label is the timestamp of a restore point.
  *
  * @param recordedName the lease name in the inventory, or empty if there was none
  * @param sinceMillis the metadata group's time just before the lease was acquired
  * @param wasRolledBack whether the target has restore points unknown to this cluster, which shows
- *     that the cluster was rolled back
+ *     that the nodes' data was reset to an earlier copy
  */
 record TargetLease(
     WriterLease lease, String name, String recordedName, long sinceMillis, boolean wasRolledBack) {
@@ -48,12 +48,16 @@ record TargetLease(
    */
   private static final Duration TIME_TOLERANCE = Duration.ofMinutes(1);
 
+  /**
+   * Acquires the target's lease. {@code isOtherTarget} tests whether a location is known to be a
+   * different target from this one.
+   */
   static TargetLease acquire(
       ClusterSource source, Archive archive, String writer, Predicate<String> isOtherTarget)
       throws IOException {
-    // A writer renews its lease, stores a restore point, and then reports it. So the target has
-    // everything that the record read before the listing reports, and the record read afterwards
-    // covers everything in the listing.
+    // A writer renews its lease, stores a restore point, and then reports it. The record is
+    // therefore read both before and after the target is listed: the listing has everything that
+    // the first read reports, and the second read covers everything listed.
     BackupRecord before = source.readBackupRecord().getRecord();
     Generation current = archive.generation(ObjectNames.generation(before.getGeneration()));
     Generation known =

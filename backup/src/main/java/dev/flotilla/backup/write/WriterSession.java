@@ -43,8 +43,8 @@ public final class WriterSession implements AutoCloseable {
   public static final Duration LEASE_TTL = Duration.ofSeconds(10);
 
   /**
-   * The timestamp that a progress report uses when nothing is restorable, because 0 means
-   * unchanged.
+   * The newest restorable time that {@link #report} sends to the cluster when nothing is
+   * restorable, because 0 means unchanged.
    */
   public static final long NOTHING_RESTORABLE = 1;
 
@@ -89,6 +89,8 @@ public final class WriterSession implements AutoCloseable {
     generation = ObjectNames.generation(record.getGeneration());
     StoredInventory found = StoredInventory.read(archive.store(), generation);
     Inventory before = found.inventory();
+    // The inventory names the lease that protects the target. recordedName() is the name that it
+    // had just before this session acquired its lease.
     if (!before.getLease().isEmpty()
         && !before.getLease().equals(targetLease.name())
         && !before.getLease().equals(targetLease.recordedName())) {
@@ -184,8 +186,9 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * Returns the generation's recorded ancestry, or computes it. The target's other generations are
-   * included, in the {@code found} list, only if this generation has no cut yet.
+   * Returns the generation's ancestry ("descent" on the wire): the generations from which it
+   * branched off. A recorded ancestry is reused. A new one also lists the target's other
+   * generations as {@code found}, if this generation has no cut yet.
    */
   private Descent findAncestry() throws ArchiveException {
     Generation contents = read();
@@ -221,7 +224,11 @@ public final class WriterSession implements AutoCloseable {
     return clock;
   }
 
-  /** Converts a cut that was just taken to the archive's format, adding the clock readings. */
+  /**
+   * Converts a cut that was just taken to its stored format. Adds the wall-clock times of this
+   * process and of the node that took the cut; that node's steady clock is its time without any
+   * forward jump.
+   */
   public ArchivedCut toArchivedCut(Cut cut) {
     long now = clock.wallMillis();
     return CutFormat.toArchivedCut(cut).toBuilder()
@@ -243,7 +250,10 @@ public final class WriterSession implements AutoCloseable {
     return ancestry;
   }
 
-  /** Returns whether the target had cuts unknown to the cluster when the lease was acquired. */
+  /**
+   * Returns whether the cluster's data was reset to an earlier state, as shown by cuts in the
+   * target that the cluster did not know when the lease was acquired.
+   */
   public boolean wasRolledBack() {
     return targetLease.wasRolledBack();
   }
@@ -267,6 +277,7 @@ public final class WriterSession implements AutoCloseable {
   private void updateLevel(ClusterLayout layout) {
     level = layout.getLevel().getLevel();
     if (level >= Levels.V0_4) {
+      // Write each version of the inventory as a new, numbered object instead of overwriting one.
       inventory.useNumberedFormat();
     }
   }
@@ -338,6 +349,7 @@ public final class WriterSession implements AutoCloseable {
 
   public void delete(String name) throws IOException {
     requireCurrent();
+    // Periodically check that no other writer has taken over the inventory.
     inventory.checkIfDue();
     archive.store().delete(name, targetLease.lease()::check);
   }

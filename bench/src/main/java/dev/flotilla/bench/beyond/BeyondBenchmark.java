@@ -37,8 +37,8 @@ import picocli.CommandLine.Option;
 /**
  * The {@code bench/run beyond} command, which benchmarks a data set many times larger than a node's
  * memory. The command compares random reads and writes with Kvrocks, and runs maintenance
- * operations under a steady load. Loading and restoring are measured once, and are stored as round
- * 1.
+ * operations under a steady load. Results are recorded by experiment, round (repetition) and
+ * subject (the measured system). Loading and restoring have only one round.
  */
 @Command(
     name = "beyond",
@@ -185,6 +185,7 @@ public final class BeyondBenchmark extends Benchmark {
     startKvrocks(testbed, runner, data).ifPresent(servers::add);
     servers.add(new Server(Subject.FLOTILLA, cluster.redisPort(), cluster.pids()));
     long failures = 0;
+    // These experiments are random reads and random writes.
     for (Experiment experiment : List.of(Experiment.SIZE_READS, Experiment.SIZE_WRITES)) {
       List<TrialRunner.Candidate> candidates = new ArrayList<>();
       for (Server server : servers) {

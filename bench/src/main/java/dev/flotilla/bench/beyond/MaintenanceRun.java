@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 
 /**
  * Takes a backup, replaces a node and adds a group under a steady load, and checks that no request
- * fails and that disk usage levels off. Each phase runs once, and its result is stored as round 1
- * of the larger-than-memory ("beyond") benchmark.
+ * fails and that disk usage levels off. This is part of the larger-than-memory ("beyond")
+ * benchmark. Each phase runs once, so its result is recorded as repetition 1.
  */
 final class MaintenanceRun {
   private static final int DISK_SAMPLES = 60;

@@ -129,8 +129,8 @@ final class PerSlotDataset {
   }
 
   /**
-   * Returns the commands of one batch. They form a transaction, because Kvrocks would sync each
-   * command of a plain pipeline separately.
+   * Returns the commands of one batch. They form a transaction, because Kvrocks, which the
+   * benchmark loads for comparison, would sync each command of a plain pipeline separately.
    */
   private List<List<String>> batch(int slot, int firstHash, SplittableRandom random) {
     List<String> mset = new ArrayList<>(List.of("MSET"));

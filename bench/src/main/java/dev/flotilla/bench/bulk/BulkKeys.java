@@ -5,7 +5,7 @@ import java.util.SplittableRandom;
 /**
  * Generates numbered keys whose values are derived from their numbers, so that reads can be
  * verified without storing the expected values. Each value is an independent pseudo-random string
- * of letters and digits.
+ * in the base64url alphabet.
  */
 public record BulkKeys(int valueBytes) {
   /**

@@ -17,8 +17,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Creates the load generator's client drivers for etcd. All clients connect to the leader, because
- * a follower would forward writes and read index requests, which costs extra CPU time on the shared
- * machine.
+ * a follower would forward writes and read index requests, which costs extra CPU time on the one
+ * machine that runs all members.
  */
 public final class EtcdDrivers implements SystemDrivers {
 

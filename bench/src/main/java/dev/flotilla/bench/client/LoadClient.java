@@ -10,7 +10,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * A load generator that stays warm between trials (measured runs). The generator runs in the
- * caller's JVM, or in a separate process if the system's libraries conflict with Flotilla's.
+ * caller's JVM, or in a separate process if the measured database's client libraries conflict with
+ * Flotilla's.
  */
 public interface LoadClient {
 

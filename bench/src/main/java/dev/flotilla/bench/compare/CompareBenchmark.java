@@ -151,8 +151,8 @@ public final class CompareBenchmark extends Benchmark {
   }
 
   /**
-   * Measures one system, with a retry on failure. Only the samples of a complete attempt are
-   * stored.
+   * Measures one system, with a retry on failure. Only the samples (one result per workload, client
+   * type and concurrency level) of a complete attempt are stored.
    */
   private void measureWithRetry(
       Testbed testbed, TrialRunner runner, int round, SystemUnderTest system)
@@ -199,6 +199,8 @@ public final class CompareBenchmark extends Benchmark {
             mix == Mix.SET ? Experiment.COMPARED_WRITES : Experiment.COMPARED_READS;
         for (int outstanding : load.outstanding()) {
           LoadCase loadCase = new LoadCase(type.name(), mix, outstanding);
+          // A candidate is a configuration to measure. Its subject (the product) and variant label
+          // its row in the report.
           Candidate candidate =
               new Candidate(
                   system.subject(),

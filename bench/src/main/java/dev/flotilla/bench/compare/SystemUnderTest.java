@@ -12,8 +12,8 @@ import java.util.List;
  * @param variant a label that distinguishes setups of the same product; may be empty
  * @param description a description of the setup, for the report
  * @param caveats caveats about the results, for the report; may be empty
- * @param drivers the class name of the database's {@code SystemDrivers}, which only the client
- *     process loads
+ * @param drivers the name of the class that creates the database's client drivers, which only the
+ *     load generator's process loads
  */
 record SystemUnderTest(
     String name,

@@ -17,10 +17,11 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The benchmark parts that measure moves (slot migrations), backups and exports on a preloaded
- * cluster: how fast they are, and how much they slow concurrent writes (HTTP form posts). {@code
- * run.turns()} schedules the trials (measured runs). A {@code BACKUP_BESIDE_} trial is the backup
- * whose speed is the baseline for a move or an export.
+ * The benchmark parts that measure moves (slot migrations), backups, continuous log archiving and
+ * exports on a preloaded cluster: how fast they are, and how much they slow concurrent writes (HTTP
+ * form posts). {@code run.turns()} schedules the trials (measured runs), each of which yields a
+ * {@code Reading}. A {@code BACKUP_BESIDE_} trial is the backup whose speed is the baseline for a
+ * move or an export.
  */
 final class BackgroundParts {
   private static final BulkKeys KEYS_WITH_256_BYTE_VALUES = new BulkKeys(256);
@@ -102,6 +103,7 @@ final class BackgroundParts {
     long keys = groups.keyCount(group);
     long startNanos = System.nanoTime();
     groups.remove(group);
+    // Unlike done, hasMoved does not wait for the empty group to be removed.
     groups.await("the group has no slots", GroupsApi.Progress::hasMoved);
     return copyRate(keys, startNanos);
   }

@@ -44,8 +44,8 @@ public final class GrowthBenchmark extends Benchmark {
   private static final int MAX_GROUPS = 16;
 
   /**
-   * The minimum CPU share in percent. A lower share would need a quota below the kernel's minimum
-   * of 1 ms.
+   * The minimum CPU limit of a node, in percent of a core. A lower limit would need a cgroup quota
+   * below the kernel's minimum of 1 ms.
    */
   private static final int MIN_SHARE = 5;
 

@@ -19,8 +19,10 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The context that the parts of {@code bench/run growth} share for one build: a warm single-group
- * cluster, and helpers that run and store trials (measured runs).
+ * The context that the parts of the scalability benchmark ({@code bench/run growth}) share for one
+ * build: a warm single-group cluster, and helpers that run and store trials (measured runs). A
+ * {@code Reading} is a trial's raw result. A {@code Sample} is its stored form, labelled with the
+ * experiment, the subject (product) and the variant (setup).
  *
  * @param turns runs the trials, one system at a time
  * @param keys the number of keys in the fully loaded cluster

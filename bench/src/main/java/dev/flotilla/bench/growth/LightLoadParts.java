@@ -106,8 +106,9 @@ record LightLoadParts(GrowthRun run) {
   }
 
   /**
-   * Measures idle CPU usage. Both systems are measured concurrently, because they do not compete
-   * for cores, and pausing one would cause it extra work.
+   * Measures idle CPU usage. Other trials suspend the systems that are not being measured. Here
+   * both run concurrently, because they do not compete for cores, and suspending one would cause it
+   * extra work.
    */
   void measureIdle() throws IOException, InterruptedException {
     Deployment flotilla = run.warmCluster();

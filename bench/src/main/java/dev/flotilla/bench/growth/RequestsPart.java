@@ -12,10 +12,11 @@ import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 
 /**
- * The benchmark part that measures plain writes and reads, sent as HTTP form posts to the shared
- * warm cluster, for comparing two builds.
+ * The benchmark part that measures plain writes and reads, sent as HTTP form posts to a warmed-up
+ * cluster, for comparing two builds.
  *
- * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
+ * @param run the context that all parts share, whose {@code turns()} schedules the trials (measured
+ *     runs)
  */
 record RequestsPart(GrowthRun run) {
 
@@ -25,7 +26,8 @@ record RequestsPart(GrowthRun run) {
         .load(0, run.smallKeyCount());
     Wrk forms = run.formLoad(cluster);
     int seconds = Math.max(1, (int) run.shortWarmUpSeconds());
-    // Warm up the writes again after the reads, which make the JVMs recompile shared code.
+    // Warm up the reads, checking that the keys exist. Then warm up the writes again, because the
+    // reads make the JVMs recompile shared code.
     forms.checkedReads(seconds);
     forms.writes(seconds);
     run.turns()

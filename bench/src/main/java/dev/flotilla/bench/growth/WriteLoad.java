@@ -86,7 +86,8 @@ record WriteLoad(
     SplittableRandom random = new SplittableRandom();
     OperationSource source =
         _ -> ended.getAsBoolean() ? null : data.set(nextKey.applyAsInt(random), random);
-    // Use one thread. The arrival seed is 0, because a closed loop does not use it.
+    // Use one thread. The random seed for arrival times is 0, because a closed loop does not use
+    // it.
     LoadPlan plan =
         new LoadPlan(
             drivers,

@@ -62,7 +62,7 @@ public final class LargeBenchmark extends Benchmark {
     require(keys >= 1_000 && keys <= 1_000_000_000, "--keys: from 1,000 to a billion");
     require(valueBytes >= 1 && valueBytes <= 4_096, "--value-bytes: from 1 to 4,096");
     require(replicas >= 1 && replicas <= 5, "--replicas: from 1 to 5");
-    // One round, at full size.
+    // One round, and not shortened to a smoke test.
     return new Scale(1, false);
   }
 

@@ -65,7 +65,8 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
 
   void load(Driver.Factory drivers, int threads, OperationSource.Factory source, long timeoutNanos)
       throws IOException, InterruptedException {
-    // The zeros are the arrival seed, which a closed loop does not use, and the warm-up time.
+    // The zeros are the random seed for arrival times, which a closed loop does not use, and the
+    // warm-up time.
     LoadPlan plan =
         new LoadPlan(
             drivers,

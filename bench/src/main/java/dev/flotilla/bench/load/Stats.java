@@ -65,10 +65,10 @@ public final class Stats {
   }
 
   /**
-   * Counts a scheduled operation of an open loop.
+   * Counts an operation that an open-loop load has scheduled.
    *
-   * @param accepted whether the operation got a client or a place in the backlog, rather than being
-   *     dropped
+   * @param accepted whether the operation got a free client or a place in the backlog (the bounded
+   *     queue of operations that wait for one), rather than being dropped
    */
   synchronized void scheduled(boolean accepted) {
     scheduled++;

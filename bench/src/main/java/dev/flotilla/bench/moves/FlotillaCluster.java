@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * The Flotilla side of the resharding benchmark. Requests use the Java client, and groups are added
- * and removed through {@code /api/groups}.
+ * The Flotilla side of the resharding benchmark, which measures moves (slot migrations). Requests
+ * use the Java client, and groups are added and removed through {@code /api/groups}.
  */
 final class FlotillaCluster implements GrowingCluster, AutoCloseable {
   private static final String GROUP = "added";

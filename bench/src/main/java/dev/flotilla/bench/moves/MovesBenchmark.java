@@ -27,8 +27,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code bench/run moves} command, which migrates the same slots in Flotilla and in Valkey and
- * compares the impact on clients.
+ * The {@code bench/run moves} command, which performs the same moves (slot migrations) in Flotilla
+ * and in Valkey and compares the impact on clients.
  */
 @Command(
     name = "moves",
@@ -94,6 +94,7 @@ public final class MovesBenchmark extends Benchmark {
    */
   private void runRound(Testbed testbed, TrialRunner runner, int round)
       throws IOException, InterruptedException {
+    // SERVERS is the generic kind of deployment, for which the caller supplies the starter.
     Deployment deployment = testbed.start(Kind.SERVERS, new FlotillaStarter(groups, memoryMib()));
     List<Integer> before;
     List<Integer> after;
@@ -158,7 +159,7 @@ public final class MovesBenchmark extends Benchmark {
           round,
           system,
           "",
-          // Only the rate and the duration apply. The lead-in, latencies and failures are 0.
+          // Only the rate and the duration apply. The warm-up time, latencies and failures are 0.
           new Reading(moved.length / seconds, seconds, 0, 0, 0, 0)
               .withDetail("slots", (double) movingSlots().count())
               .withDetail("keys", moved.length)

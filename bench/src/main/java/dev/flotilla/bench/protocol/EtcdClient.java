@@ -35,7 +35,7 @@ public record EtcdClient(List<ManagedChannel> channels, Duration timeout)
     implements CallbackDriver.Client {
 
   /**
-   * Returns a driver factory for the given server.
+   * Returns a factory of drivers, each of which runs the simulated connections of one load thread.
    *
    * @param separate whether each simulated connection gets a dedicated channel, and so a dedicated
    *     TCP connection

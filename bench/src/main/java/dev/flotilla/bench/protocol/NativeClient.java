@@ -24,7 +24,10 @@ import java.util.function.Consumer;
  */
 final class NativeClient implements CallbackDriver.Client {
 
-  /** A router, which has its own client id, and its gRPC streams to the nodes. */
+  /**
+   * A router and its gRPC streams to the nodes. Each router appears to the nodes as a separate
+   * client.
+   */
   record RouterHandle(KvService database, NodeConnections streams) {}
 
   private final List<RouterHandle> routers;
@@ -47,9 +50,8 @@ final class NativeClient implements CallbackDriver.Client {
       case LoadOperation.Set set -> write(put(set.key(), set.value()));
       case LoadOperation.SetIf set ->
           write(put(set.key(), set.value()).setCondition(Conditions.revisionIs(set.revision())));
-      // The size limit is at least SMALL_RESPONSE_BYTES, which any read may request without
-      // reserving
-      // memory.
+      // The response may be as large as the expected value, or as the default size for small
+      // values.
       case LoadOperation.Get get ->
           KvRequest.Read.ofValue(
               get.key(),

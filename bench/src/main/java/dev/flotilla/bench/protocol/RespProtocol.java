@@ -42,7 +42,13 @@ public record RespProtocol(
   private static final short CRLF = '\r' << 8 | '\n';
   private static final byte[] NONE = {};
   private static final Reply INTEGER = new Reply(":", NONE);
+
+  /**
+   * Stands for an array of integers that are not all positive. WAITAOF has succeeded only if both
+   * of its counts are positive.
+   */
   static final Reply INTEGER_ARRAY = new Reply("numbers, not all positive", NONE);
+
   static final Reply POSITIVE_INTEGER_ARRAY = new Reply("*", NONE);
 
   /**

@@ -213,6 +213,7 @@ public final class SocketDriver<M> implements Driver {
 
     @Override
     public void exceptionCaught(ChannelHandlerContext context, Throwable cause) {
+      // WRONG means that the server sent an incorrect response.
       if (cause instanceof DecoderException) {
         onChannelBroken(context, "MALFORMED", Effect.WRONG, cause.toString());
       } else {

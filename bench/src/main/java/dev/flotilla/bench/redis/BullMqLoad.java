@@ -34,8 +34,8 @@ record BullMqLoad(Processes processes, Process node) implements RedisLoad.Genera
   }
 
   /**
-   * Runs the load for the lead-in and then measures it. No timeout is needed, because the script
-   * exits if a run takes too long.
+   * Runs the load unmeasured for {@code leadIn} seconds, and then measures it. No timeout is
+   * needed, because {@code jobs.mjs} exits if a run takes too long.
    */
   @Override
   public Reading run(double leadIn, double seconds) throws IOException {
@@ -53,8 +53,8 @@ record BullMqLoad(Processes processes, Process node) implements RedisLoad.Genera
     // and the unmeasured jobs.
     double[] fields = Arrays.stream(line.split(" ", -1)).mapToDouble(Double::parseDouble).toArray();
     double rate = fields[0] / fields[1];
-    // The jobs before and after the measured time count as lead-in, because they also take CPU
-    // time.
+    // The jobs before and after the measured time count as lead-in, so that the benchmark's CPU
+    // time per job accounts for them.
     return new Reading(rate, fields[1], fields[5] / rate, fields[2], fields[3], (long) fields[4]);
   }
 }

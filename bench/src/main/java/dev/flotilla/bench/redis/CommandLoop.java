@@ -36,8 +36,8 @@ public record CommandLoop(
     implements RedisLoad.Generator {
 
   /**
-   * Runs the load unmeasured for the lead-in, and then measures it. Failures outside the measured
-   * interval are counted too, because timeouts tend to occur after the interval ends.
+   * Runs the load unmeasured for {@code leadIn} seconds, and then measures it. Failures outside the
+   * measured interval are counted too, because timeouts tend to occur after the interval ends.
    */
   @Override
   public Reading run(double leadIn, double seconds) throws IOException, InterruptedException {
@@ -97,7 +97,7 @@ public record CommandLoop(
           InetSocketAddress server = new InetSocketAddress(InetAddress.getLoopbackAddress(), port);
           return protocol.drivers(server, SystemDrivers.TIMEOUT).open(count);
         };
-    // The arrival seed is 0, because a closed loop does not use it.
+    // The 0 is the seed for random arrival times, which a closed loop does not use.
     LoadPlan plan =
         new LoadPlan(
             drivers,

@@ -29,8 +29,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Measures data loss in a failover: kills the leader while clients write new keys, and counts the
- * acknowledged writes that are missing afterwards. The fault is given as its row in the report;
- * {@code STALL} suspends the followers before the kill.
+ * acknowledged writes that are missing afterwards. A {@link RedisRow} (a workload in the
+ * benchmark's report) selects the fault; {@code STALL} suspends the followers before the kill.
  */
 final class LostWrites {
   private static final Duration DELAY_BEFORE_FAULT = Duration.ofSeconds(1);

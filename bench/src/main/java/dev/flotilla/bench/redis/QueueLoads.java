@@ -14,7 +14,8 @@ import org.HdrHistogram.Histogram;
 
 /**
  * The Redis benchmark's job queue workloads, which measure the latency of single list commands and
- * the CPU cost of blocked workers.
+ * the CPU cost of blocked workers. A workload runs unmeasured for {@code leadIn} seconds, and is
+ * then measured for {@code seconds}.
  */
 record QueueLoads(int port) {
   private static final int WORKERS = 1_000;
@@ -35,7 +36,10 @@ record QueueLoads(int port) {
     long run() throws IOException, InterruptedException;
   }
 
-  /** Measures the latency of a SET in the queue's group, as a baseline for the wake-up latency. */
+  /**
+   * Measures the latency of a SET in the Raft group that stores the queue, as a baseline for the
+   * wake-up latency.
+   */
   Reading measureSetLatency(double leadIn, double seconds)
       throws IOException, InterruptedException {
     try (RespConnection client = new RespConnection(port)) {

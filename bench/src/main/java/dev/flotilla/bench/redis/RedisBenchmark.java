@@ -64,8 +64,8 @@ public final class RedisBenchmark extends Benchmark {
   private static final int STALE_PORT_OFFSET = 290;
 
   /**
-   * The heap of the balancer for uncached reads. Its cache gets a sixth of the heap, which holds
-   * 100,000 of the benchmark's records.
+   * The heap of an additional balancer that {@code GET_UNCACHED} uses to provoke cache misses. Its
+   * read cache gets a sixth of the heap, which holds 100,000 of the benchmark's records.
    */
   private static final String SMALL_HEAP = "-Xms144m -Xmx144m";
 
@@ -235,7 +235,11 @@ public final class RedisBenchmark extends Benchmark {
     return RedisPage.targets(run);
   }
 
-  /** The servers and workloads for one Flotilla build. */
+  /**
+   * The servers and workloads for one Flotilla build; the inherited option {@code --against} adds
+   * builds to compare with. A {@link Subject} is a measured system, and a {@link Kind} identifies a
+   * set of server processes.
+   */
   private final class Run {
     private final Testbed testbed;
     private final TrialRunner runner;
@@ -313,8 +317,8 @@ public final class RedisBenchmark extends Benchmark {
 
     /**
      * Adds a part's loads for Flotilla. The last boolean of a Redis load enables {@code WAITAOF},
-     * which only Valkey needs. The first boolean of form posts and pipelines selects writes instead
-     * of reads.
+     * which only Valkey needs. The first boolean of {@code formPosts} (requests to the HTTP API)
+     * and {@code pipelines} selects writes instead of reads.
      */
     private void prepare(RedisPart part) throws IOException, InterruptedException {
       switch (part) {

@@ -97,7 +97,7 @@ final class RedisLoadRunner {
   }
 
   /**
-   * Runs all rounds.
+   * Runs all rounds, each of which has one trial of every workload.
    *
    * @param pids returns the process ids of a system's servers
    */

@@ -4,13 +4,13 @@ import dev.flotilla.bench.testbed.RunLog;
 import java.util.List;
 
 /**
- * The parts of {@code bench/run redis} that {@code --only} can select; the package documentation
- * describes them. {@code _TWO} means through two balancers, and {@code _ALONE} means on a single
- * connection. {@code WAKING} measures the wake-up latency of BLPOP, {@code AGING} a heavily used
- * list, and {@code SIZES} collections of two sizes. {@code BLOCKED} and {@code BLOCKED_CONSUMERS}
- * measure the CPU cost of clients that wait in BLPOP or XREADGROUP. {@code GET_UNCACHED} reads more
- * keys than the balancer caches, {@code GET_STALE} allows stale reads, and {@code STREAM_PENDING}
- * uses a stream with many unacknowledged entries.
+ * The workloads of {@code bench/run redis} that {@code --only} can select; the package
+ * documentation describes them. {@code _TWO} means through two balancers, and {@code _ALONE} means
+ * on a single connection. {@code WAKING} measures the wake-up latency of BLPOP, {@code AGING} a
+ * heavily used list, and {@code SIZES} collections of two sizes. {@code BLOCKED} and {@code
+ * BLOCKED_CONSUMERS} measure the CPU cost of clients that wait in BLPOP or XREADGROUP. {@code
+ * GET_UNCACHED} reads more keys than the balancer caches, {@code GET_STALE} allows stale reads, and
+ * {@code STREAM_PENDING} uses a stream with many unacknowledged entries.
  */
 enum RedisPart {
   SET,

@@ -31,7 +31,7 @@ record StreamQueueLoad(int port, String stream, boolean waitAof) implements Redi
    */
   static StreamQueueLoad prepare(int port, boolean waitAof, int pending)
       throws IOException, InterruptedException {
-    // The hash tag puts the streams of all sizes in the same Raft group.
+    // The hash tag puts the stream in the same Raft group for every value of "pending".
     String stream = "{bench}stream-" + pending;
     try (BulkCommands bulk = new BulkCommands(port)) {
       bulk.call("DEL", stream);

@@ -142,7 +142,8 @@ public final class GrowthPage {
 
   private void addWarmUpRow() {
     List<Sample> starts = samples(GrowthTrial.NEW);
-    // A trial gives up if the new cluster has not reached the goal by the end of the warm-up time.
+    // A trial gives up if the new cluster has not reached 90% of a warm cluster's throughput by the
+    // end of the warm-up time.
     boolean gaveUp =
         starts.stream().anyMatch(start -> start.detail(GrowthTrial.FULL_SPEED_NOT_REACHED) > 0);
     Target target = atMost(30);

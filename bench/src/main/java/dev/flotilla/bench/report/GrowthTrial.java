@@ -29,7 +29,8 @@ public enum GrowthTrial {
   BACKUP_BESIDE_EXPORT(Experiment.EXPORTS, "backup create"),
   EXPORT(Experiment.EXPORTS, "export");
 
-  // The column headings of the additional metrics that are compared with performance targets.
+  // The column headings of the additional metrics that are compared with performance targets. The
+  // last two are a move's predicted and actual remaining time, ten seconds after its start.
   public static final String SECONDS_TO_FULL_SPEED = "s until 0.9 of the warm rate";
   public static final String FULL_SPEED_NOT_REACHED = "gave up before that";
   public static final String DEVICE_BYTES = "written by the device, bytes";

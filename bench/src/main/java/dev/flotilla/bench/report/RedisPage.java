@@ -13,8 +13,8 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Renders Markdown tables that compare the results of {@code bench/run redis} with their
- * performance targets. A {@link RedisRow} is a workload, and a {@link Spread} is a metric's median
- * and range over the rounds. The "second port" is the Redis port that allows stale reads.
+ * performance targets. A {@link RedisRow} is a workload, a {@link Subject} is a measured system,
+ * and a {@link Spread} is a metric's median and range over repeated runs.
  */
 public final class RedisPage {
   private static final boolean AT_LEAST = true;
@@ -124,6 +124,10 @@ public final class RedisPage {
     }
   }
 
+  /**
+   * Adds the writes lost when the leader is killed, with its followers running ({@code KILL}) or
+   * suspended ({@code STALL}).
+   */
   private void addFailoverTable() {
     if (run.byRowLabel(Experiment.REDIS_FAILOVER).isEmpty()) {
       return;

@@ -1,8 +1,8 @@
 package dev.flotilla.bench.report;
 
 /**
- * The workloads of {@code bench/run redis}, each of which is one row of the report. The title
- * describes the workload, and is stored as a sample's {@code variant} label.
+ * The workloads of {@code bench/run redis}. Each is one row in the report table of its {@link
+ * Experiment}. The title describes the workload, and identifies it in stored results.
  */
 public enum RedisRow {
   SET(Experiment.REDIS_WRITES, "SET"),
@@ -38,7 +38,9 @@ public enum RedisRow {
   /** Writes to a collection, as the baseline for {@link #LARGE}. */
   SMALL(Experiment.REDIS_SIZES, "the smaller one"),
   LARGE(Experiment.REDIS_SIZES, "ten times the elements"),
+  /** The CPU cost of clients that wait in BLPOP. */
   BLOCKED(Experiment.REDIS_BLOCKED, "1,000 blocked workers"),
+  /** The CPU cost of clients that wait in XREADGROUP. */
   BLOCKED_CONSUMERS(Experiment.REDIS_BLOCKED, "1,000 blocked consumers"),
   KILL(Experiment.REDIS_FAILOVER, "the leader is killed"),
   STALL(Experiment.REDIS_FAILOVER, "the followers stall and the leader is killed");

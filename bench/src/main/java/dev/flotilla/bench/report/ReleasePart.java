@@ -21,6 +21,7 @@ public enum ReleasePart {
       "Groups on dedicated nodes",
       "growth --only scale --warmup 120 --rounds 3 --seconds 5",
       "growth/scale"),
+  /** Measures startup, light load, many groups, slot migrations ("moves") and backups. */
   GROWTH(
       "Moves, backups, many groups and light load",
       "growth --only start,light,idle,groups,move,backup,archive,export --keys 300000 --warmup 75 --seconds 4",

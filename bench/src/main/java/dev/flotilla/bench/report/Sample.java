@@ -5,7 +5,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * The stored result of one trial (a measured run of one system).
+ * The stored result of one trial (a measured run of one system). The compared systems share one
+ * machine, and are measured one at a time.
  *
  * @param subject the system or usage pattern that was measured
  * @param round the repetition to which the trial belongs, starting at 1

@@ -15,13 +15,15 @@ import java.util.stream.Stream;
 
 /**
  * Renders the samples of any benchmark as Markdown tables, and compares the samples of two builds.
- * A sample is the result of one measured run of one system.
+ * A sample is the result of one measured run of one system. The compared systems share one machine,
+ * and are measured one at a time. A {@link Spread} is a metric's median and range over several
+ * samples.
  */
 public final class SampleTables {
   /**
-   * The headings of the standard columns, which {@link #standardCells} fills. "others" is the CPU
-   * usage of the other systems, which should be idle ({@code idleCores}). A sample counts as
-   * disturbed if that usage was too high.
+   * The headings of the standard columns, which {@link #standardCells} fills. "idle systems' CPU"
+   * ({@code idleCores}) is the CPU usage of the systems that were not being measured. A sample
+   * counts as disturbed if that usage was too high.
    */
   private static final List<String> STANDARD_HEADINGS =
       List.of(

@@ -17,9 +17,10 @@ import java.util.Optional;
  * A performance target: the ratio that one subject (a system or usage pattern) should reach
  * relative to another. In the titles, "form" means HTTP form posts, the "native stream" is the Java
  * client's gRPC stream, and {@code executeAll} and {@code transact} are that client's batch and
- * transaction methods.
+ * transaction methods. {@code BASELINE} is a fixed earlier commit of Flotilla. A {@link Spread} is
+ * a ratio's median and range over repeated runs.
  *
- * @param against the baseline subject
+ * @param against the subject whose result is the ratio's denominator
  * @param limit the minimum ratio of throughputs, or the maximum ratio of latencies
  */
 record SpeedTarget(

@@ -49,7 +49,10 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
     return new StoredRun(conditions, Stream.concat(samples.stream(), measured.stream()).toList());
   }
 
-  /** Returns the matching samples, except those disturbed by other systems' CPU usage. */
+  /**
+   * Returns the matching samples, except the disturbed ones, during which other systems on the
+   * machine used too much CPU.
+   */
   Stream<Sample> samples(Experiment experiment, Subject subject) {
     return samples.stream()
         .filter(sample -> sample.experiment() == experiment && sample.subject() == subject)
@@ -67,8 +70,8 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
   }
 
   /**
-   * Returns an experiment's undisturbed samples, grouped by row label in the order of the first
-   * round.
+   * Returns an experiment's undisturbed samples, grouped by row label in the order in which the
+   * labels first appear.
    */
   Map<String, List<Sample>> byRowLabel(Experiment experiment) {
     return samples.stream()

@@ -19,10 +19,12 @@ public enum Subject {
   LARGE_DATA("3 million keys"),
   ONE_GROUP("one group"),
   TWO_GROUPS("two groups"),
+  /** Operations on one key, with which transactions are compared. */
   SINGLE_KEY("a single key"),
   ONE_CLIENT("one client"),
   MANY_CLIENTS("64 clients"),
   MANY_GROUPS("128 groups"),
+  /** One HTTP request per key, with which bulk loading is compared. */
   SINGLE_WRITES("single form posts"),
   HTTP_BATCHES("`/v1/kv:batch`"),
   /** Batches sent through the Java client. */

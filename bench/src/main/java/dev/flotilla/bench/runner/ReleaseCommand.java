@@ -16,7 +16,7 @@ import picocli.CommandLine.Spec;
 
 /**
  * The {@code bench/run release} command, which runs the benchmarks that the README quotes and
- * writes their results into the documentation.
+ * writes their results into the documentation. Each of these benchmarks is a {@link ReleasePart}.
  */
 @Command(
     name = "release",
@@ -67,8 +67,8 @@ final class ReleaseCommand implements Callable<Integer> {
     return arguments -> {
       ProcessBuilder command = new ProcessBuilder(root.resolve("bench/run").toString()).inheritIO();
       command.command().addAll(arguments);
-      // Clear the variables with which the outer script has disabled builds and the creation of AOT
-      // caches.
+      // The bench/run script that started this JVM set these variables to disable builds and the
+      // creation of AOT caches. The nested script must not inherit them.
       command
           .environment()
           .keySet()

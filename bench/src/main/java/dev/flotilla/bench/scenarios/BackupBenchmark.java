@@ -28,6 +28,10 @@ import picocli.CommandLine.Option;
  * The {@code bench/run backup} command, which configures a {@link BackupRun} and compares the
  * results with their performance targets. In the report, {@code up} is the command that starts a
  * cluster, and {@code backup run} archives the log continuously.
+ *
+ * <p>Each result is a {@link Sample}, whose variant names the measured step. A {@link Scale} is the
+ * size of a run, such as its number of rounds, and a testbed manages the processes of one Flotilla
+ * build.
  */
 @Command(
     name = "backup",

@@ -40,6 +40,9 @@ import tools.jackson.databind.json.JsonMapper;
  * measures writes with and without continuous log archiving ({@code backup run}), and times a
  * restore.
  *
+ * <p>A {@link Candidate} pairs a system with a load, and a {@link Reading} is the result of running
+ * that load once. Commands that copy all keys are reported under {@link Experiment#COPIES}.
+ *
  * @param turns runs the measurements and stores the results
  * @param commands runs the CLI commands. Its directory holds the data files and backups, and
  *     outlives the cluster
@@ -74,7 +77,10 @@ record BackupRun(
 
   private static final String TIME = "time, s";
   private static final double MIB = 1 << 20;
+
+  /** How long the load runs before each measurement begins. */
   private static final double LEAD_IN_SECONDS = 3;
+
   private static final Duration FAST_SAMPLING_PERIOD = Duration.ofMillis(50);
   private static final Duration SLOW_SAMPLING_PERIOD = Duration.ofMillis(250);
   private static final Duration COMMAND_TIMEOUT = Duration.ofHours(2);
@@ -231,8 +237,8 @@ record BackupRun(
   }
 
   /**
-   * Measures the load while the backup service archives the log, starting after the service's first
-   * backup.
+   * Measures the load while the backup service ({@code backup run}) archives the log, starting
+   * after the service's first backup.
    */
   private void runTrialWhileArchiving(Deployment cluster, int round, Reading.Generator load)
       throws IOException, InterruptedException {

@@ -34,6 +34,9 @@ import picocli.CommandLine.Option;
  * compares writes without monitoring, with the dashboard's event stream (feed) and metrics scrapes,
  * and with a browser that also shows the dashboard. Writes are sent both as HTTP form posts and
  * over the Java client's native gRPC stream.
+ *
+ * <p>A {@link Candidate} is one of the compared setups, and a {@link Reading} is the result of
+ * measuring it once. "Watched" means monitored. {@link Scale} holds the size of a run.
  */
 @Command(
     name = "watching",
@@ -42,6 +45,7 @@ import picocli.CommandLine.Option;
       "Runs three groups on nine nodes in separate processes, and the balancer. Each protocol warms up for --warmup. Unlike in production, the browser renders on the cluster's cores, so only the event feed counts as the cluster's overhead."
     })
 public final class MonitoringBenchmark extends Benchmark {
+  /** How long the load runs before each measurement begins. */
   private static final double LEAD_IN_SECONDS = 3;
 
   // By default, 5 rounds of 15 seconds, after 60 seconds of warm-up.
@@ -85,7 +89,7 @@ public final class MonitoringBenchmark extends Benchmark {
   private void compare(Testbed testbed, TrialRunner runner)
       throws IOException, InterruptedException {
     // Resolve the browser to an absolute path, because it is started in a different working
-    // directory. "dash" is the package to suggest if sh is missing.
+    // directory. If sh is missing, the error message suggests installing the Debian package "dash".
     String program =
         Loopback.firstOutputLine(
             "dash", "sh", "-c", "p=$(command -v \"$0\") && realpath -qes \"$p\"", browser);

@@ -27,6 +27,9 @@ import tools.jackson.databind.JsonNode;
  * The {@code bench/run scale} command, which measures how write throughput scales with the number
  * of groups. A cgroup limits each node to a small share of a core, so that one machine can simulate
  * many.
+ *
+ * <p>A {@link Candidate} is a cluster and a load to measure. {@link Scale} holds the size of any
+ * benchmark's run, such as its number of rounds.
  */
 @Command(
     name = "scale",

@@ -30,6 +30,9 @@ import picocli.CommandLine.Option;
 /**
  * The {@code bench/run transfer} command, which measures the latency of writes (HTTP form posts) at
  * a fixed rate, with and without leadership transfers.
+ *
+ * <p>Each of the two setups is a {@link Candidate}, and a {@link Reading} is the result of
+ * measuring it once. {@link Scale} holds the size of a run.
  */
 @Command(
     name = "transfer",
@@ -40,7 +43,10 @@ import picocli.CommandLine.Option;
 public final class TransferBenchmark extends Benchmark {
   private static final LoadCase WRITES =
       new LoadCase(FlotillaDrivers.HTTP_FORM, Mix.SET, Scale.CLIENTS);
+
+  /** How long the load runs before each measurement begins. */
   private static final double LEAD_IN_SECONDS = 2;
+
   private static final Pattern DONE = Pattern.compile("\"done\" *: *true");
 
   // By default, 3 rounds of 60 seconds, after 60 seconds of warm-up.

@@ -12,7 +12,8 @@ import java.util.stream.Stream;
 /**
  * Paths, ports and JVM options for a benchmark on this machine.
  *
- * @param root the source tree from which the benchmark runner and the other systems are built
+ * @param root the source tree from which the benchmark runner and the systems that Flotilla is
+ *     compared with are built
  * @param checkout the Flotilla checkout that is measured
  * @param basePort the base of all ports. Other systems and Flotilla's HTTP use ports from {@code
  *     basePort + 100}; Flotilla's gRPC ports start at {@code basePort - 779}

@@ -47,7 +47,8 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
 
   @Override
   public String version(BenchEnvironment environment) throws IOException, InterruptedException {
-    // The first argument is the package to suggest if the program is missing.
+    // If git is missing, the error message suggests installing the Debian package that the first
+    // argument names.
     return Loopback.firstOutputLine(
         "git", "git", "-C", environment.checkout().toString(), "describe", "--always");
   }
@@ -80,8 +81,8 @@ public record FlotillaStarter(int portOffset, List<String> options, Map<String, 
   }
 
   /**
-   * Records the groups' leaders before the benchmark suspends the processes, and returns the action
-   * that restores them.
+   * Records the groups' leaders, and returns the action that restores them. The benchmark suspends
+   * these processes while it measures another system, which causes elections.
    */
   @Override
   public ResumeAction beforePause(Servers servers) {

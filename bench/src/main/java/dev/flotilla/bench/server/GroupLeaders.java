@@ -19,8 +19,8 @@ import java.util.function.Function;
 
 /**
  * Records the leader of each Flotilla group, so that leadership can be restored after the benchmark
- * has paused the processes. A pause causes elections, and a new leader would skew the results,
- * because its JVM has not yet compiled the leader's code paths.
+ * has paused Flotilla's processes to measure another system. A pause causes elections, and a new
+ * leader would skew the results, because its JVM has not yet compiled the leader's code paths.
  *
  * @param nodes the nodes' gRPC addresses, as host:port
  * @param leaders the leaders by group id

@@ -67,8 +67,8 @@ public final class LocalHttp {
   }
 
   /**
-   * Returns the status of a node's replica of the group g1, or a {@link MissingNode} if there is no
-   * such replica.
+   * Returns the status of a node's replica of the first data group, g1, or a {@link MissingNode} if
+   * there is no such replica.
    */
   public static JsonNode replicaStatus(String node) throws IOException, InterruptedException {
     return JsonMapper.shared()

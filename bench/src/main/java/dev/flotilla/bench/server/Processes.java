@@ -187,7 +187,8 @@ public final class Processes implements AutoCloseable {
       all.add(process.toHandle());
     }
     if (isGraceful) {
-      // Only direct children get SIGTERM, so that a supervisor can stop its own children in order.
+      // Only direct children get SIGTERM, so that a supervisor such as "flotilla up" can stop its
+      // own children in order.
       started.forEach(Process::destroy);
       awaitExit(started.stream().map(Process::toHandle));
     }

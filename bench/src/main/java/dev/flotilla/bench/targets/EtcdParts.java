@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * The benchmark parts that compare Flotilla with etcd: over HTTP (Flotilla's form posts against
  * etcd's JSON gateway), over etcd's gRPC API, and as the store of a Kubernetes API server. The
  * numbers passed to the runner are the lengths of warm-ups and trials in seconds, or 0 for a fixed
- * amount of work.
+ * amount of work. Checked reads verify their responses.
  *
  * @param turns runs the measurements, one system at a time, and stores the results
  * @param kubeApiServer the path of the {@code kube-apiserver} executable

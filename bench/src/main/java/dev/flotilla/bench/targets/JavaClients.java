@@ -24,7 +24,14 @@ record JavaClients(Testbed testbed, Scale scale) {
   private static final double LEAD_IN_SECONDS = 0.3;
   private static final double SEPARATE_LEAD_IN_SECONDS = 1.5;
 
-  /** Returns a closed-loop load with the default number of clients. */
+  /**
+   * Returns a closed-loop load with the default number of clients.
+   *
+   * @param kind the system to load
+   * @param clientType the name of the client implementation, which ends in "separate" if each
+   *     client has its own connection
+   * @param mix the proportions of reads and writes
+   */
   Reading.Generator load(Kind kind, String clientType, Mix mix)
       throws IOException, InterruptedException {
     return load(

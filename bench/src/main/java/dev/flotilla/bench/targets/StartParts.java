@@ -60,7 +60,9 @@ public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
     turns.store(Experiment.FAILOVER, samples);
   }
 
-  /** Returns the leader's entry in the cluster's process list. */
+  /**
+   * Returns the leader of the cluster's only data group, as an entry of the cluster's process list.
+   */
   private static JsonNode leader(Deployment cluster) throws IOException, InterruptedException {
     for (JsonNode node : cluster.processList().path("nodes")) {
       JsonNode replica = LocalHttp.replicaStatus(node.path("http").asString());

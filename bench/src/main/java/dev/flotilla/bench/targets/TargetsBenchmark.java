@@ -40,7 +40,10 @@ public final class TargetsBenchmark extends Benchmark {
 
   /**
    * The parts of the benchmark, in the order in which they run. The first part needs an empty
-   * cluster.
+   * cluster. {@code SIZE} compares data sizes, {@code BATCHES} ways of bulk loading, and {@code
+   * GROUPS} many Raft groups with one. {@code STREAM} compares the Java client's gRPC stream with
+   * an old commit, and {@code RIVALS} with etcd and RheaKV. {@code START} measures the throughput
+   * after a cold start.
    */
   enum Part {
     SIZE,

@@ -27,8 +27,8 @@ public record Wrk(Processes processes, String address, String protocol, int keys
   private static final String SCRIPT = "requests.lua";
 
   /**
-   * The script's summary line: successful requests, seconds, median and 99th percentile latency in
-   * milliseconds, failures, and reads of absent keys.
+   * The summary line of the Lua script that {@code wrk} runs: successful requests, seconds, median
+   * and 99th percentile latency in milliseconds, failures, and reads of absent keys.
    */
   private static final Pattern RESULT =
       Pattern.compile("result (\\d+) (\\S+) (\\S+) (\\S+) (\\d+) (\\d+)");

@@ -79,7 +79,10 @@ public abstract class Benchmark implements Callable<Integer> {
     this.basePort = basePort;
   }
 
-  /** Validates the options, and returns the number of rounds and the scale of the run. */
+  /**
+   * Validates the options, and returns the run's size: how many times each system is measured, and
+   * whether the run is only a smoke test.
+   */
   protected abstract Scale validateOptions();
 
   /** Runs the benchmark and returns the exit code. */

@@ -15,8 +15,8 @@ import java.util.function.UnaryOperator;
 
 /**
  * The Flotilla builds that a benchmark compares: this checkout and any given with {@code
- * --against}. Each build has a separate {@link Testbed} and thread, and only one of the threads
- * runs at a time.
+ * --against}. Each build has a separate {@link Testbed} (its running servers) and thread, and only
+ * one of the threads runs at a time.
  */
 public final class Builds implements AutoCloseable {
 
@@ -58,7 +58,7 @@ public final class Builds implements AutoCloseable {
 
   /**
    * Runs the work for all builds, interleaved round by round, and returns whether it succeeded for
-   * all of them.
+   * all of them. A round measures each system once.
    */
   public boolean run(String name, Work work) throws IOException, InterruptedException {
     return run(name, Duration.ofDays(1), work);

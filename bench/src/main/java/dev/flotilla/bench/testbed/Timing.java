@@ -5,8 +5,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The command-line options of a benchmark whose trials (measured runs of one system) all have the
- * same length. Times are in seconds. The help texts call a trial a "turn", and a measured system an
- * "entrant".
+ * same length. Times are in seconds.
  */
 public final class Timing {
   @Option(names = "--rounds", paramLabel = "N", description = "Runs per measured configuration.")

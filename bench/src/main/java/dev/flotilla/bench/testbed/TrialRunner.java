@@ -363,6 +363,7 @@ public final class TrialRunner {
         sample.p99Millis(),
         sample.cpuMicros(),
         sample.writtenBytes(),
+        // The same value as otherSystemsCores: those systems should have been idle.
         100 * sample.idleCores(),
         variant.isEmpty() ? "" : "  " + variant,
         sample.failures() == 0 ? "" : "  " + sample.failures() + " FAILED");

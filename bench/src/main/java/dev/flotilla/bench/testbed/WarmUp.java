@@ -37,7 +37,8 @@ record WarmUp(LongSupplier compilerNanos) {
 
   /**
    * Runs the load for the given time, and for up to three times as long while the compilers are
-   * busy.
+   * busy. Each call of {@code load} returns a {@link Reading} with its duration and operations per
+   * second.
    */
   Result run(int seconds, Reading.Generator load) throws IOException, InterruptedException {
     int slice = Math.min(seconds, SLICE_SECONDS);

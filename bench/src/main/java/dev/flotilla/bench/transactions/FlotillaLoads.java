@@ -22,6 +22,7 @@ import java.util.function.Function;
  * their keys, accounts and client.
  */
 final class FlotillaLoads implements AutoCloseable {
+  /** A workload, and the label ({@code subject}) under which its results are reported. */
   record Load(Subject subject, ClosedLoopLoad loop) {}
 
   final AccountBook contendedAccounts = AccountBook.of("contended-", 10);
@@ -37,6 +38,7 @@ final class FlotillaLoads implements AutoCloseable {
     Dataset dataset = new Dataset("bench-", keys, Scale.VALUE_BYTES);
     this.data = dataset;
     List<String> addresses = cluster.servers.addresses();
+    // The first address is the balancer's.
     List<String> nodes = addresses.subList(1, addresses.size());
     // Preload over the native gRPC protocol, with one thread, shared connections and a fixed seed.
     try (NativeDrivers drivers =

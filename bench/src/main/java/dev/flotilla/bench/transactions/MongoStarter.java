@@ -24,7 +24,9 @@ import java.util.stream.Stream;
  * @param mongod the {@code mongod} executable; {@code mongos} must be in the same directory
  */
 record MongoStarter(String mongod) implements ServerStarter {
+  /** The directory in {@code bench/compare} of the client's separate Maven project. */
   private static final String PROJECT = "mongodb";
+
   private static final String CLIENT = "dev.flotilla.bench.compare.mongodb.MongoAccounts";
   private static final int PORT_OFFSET = 230;
   private static final List<String> REPLICA_SETS = List.of("config", "a", "a", "a", "b", "b", "b");

@@ -15,7 +15,8 @@ import java.util.List;
 
 /**
  * Runs the same bank transfer workload on several systems. Only the system being measured runs; the
- * processes of the others are paused.
+ * processes of the others are paused. A {@link Subject} names a system in the report, and a {@link
+ * Candidate} is the input of one trial (measured run).
  */
 final class TransferComparison implements AutoCloseable {
   /**

@@ -14,8 +14,8 @@ import java.util.function.Supplier;
 
 /**
  * Sends the audit record of a mass deletion, such as a delete by prefix, to all nodes. The record
- * then outlives its sender, and every balancer finds it among the nodes' events. A node that is
- * down does not get the record. Thread-safe.
+ * then outlives its sender, and every balancer finds it in the event logs that the nodes keep for
+ * operators. A node that is down does not get the record. Thread-safe.
  */
 public final class DeletionReporter implements AutoCloseable {
   private static final long TIMEOUT_SECONDS = 5;

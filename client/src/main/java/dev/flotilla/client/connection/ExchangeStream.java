@@ -125,7 +125,8 @@ final class ExchangeStream {
       try {
         loop.execute(() -> runOnLoop(action));
       } catch (RejectedExecutionException loopsEnded) {
-        // The network was closed after all its clients; no request waits for this callback.
+        // The event loops stop only after all their clients have closed, so no request waits for
+        // this callback.
         channel.shutdownNow();
       }
     }

@@ -66,7 +66,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
    * @param maxBackoffMillis the longest pause between two attempts to connect
    * @param maxUnanswered the maximum number of requests in flight; further ones are queued
    * @param idleMillis the idle time after which the connection closes, or 0 to keep it open
-   * @param control whether to call the service {@code Control}, which requires the role of a node
+   * @param control whether to call the gRPC service {@code Control}, which only nodes may use,
+   *     instead of {@code Client}
    * @param internal whether the client belongs to a balancer or a node rather than an application
    */
   public record Options(
@@ -169,7 +170,10 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   private boolean tickScheduled;
   private long lastIdAtTick;
 
-  /** The next tick, when it is postponed because only long polls are pending. */
+  /**
+   * The next tick (check for timed-out requests), if it was postponed because no request has been
+   * sent since the last one, as during long polls.
+   */
   private @Nullable Future<?> postponedTick;
 
   private boolean idleCheckScheduled;
@@ -208,8 +212,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   }
 
   /**
-   * Returns the round-trip time. If the node is at another site, also triggers a ping when one is
-   * due, which keeps the estimate current even without requests.
+   * Returns the round-trip time. If the node is in another data center, also triggers a ping when
+   * one is due, which keeps the estimate current even without requests.
    */
   @Override
   public long roundTripNanos() {

@@ -9,9 +9,9 @@ import java.util.List;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Runs delayed tasks on one daemon thread. Every request sets a timer and most cancel it early, so
- * both operations are O(1) on a {@link DeadlineWheel}. The thread sleeps until the next timer.
- * Tasks run at most two milliseconds late.
+ * Runs delayed tasks on one daemon thread. Every request of a client sets a timer and most cancel
+ * it early, so both operations are O(1) on a {@link DeadlineWheel}. The thread sleeps until the
+ * next timer. Tasks run at most two milliseconds late.
  */
 public final class ThreadTimer implements Timer, AutoCloseable {
 
@@ -19,7 +19,9 @@ public final class ThreadTimer implements Timer, AutoCloseable {
   private static final long TICK_NANOS = 1_000_000L;
   private static final Cancellable NO_OP = () -> {};
 
+  /** Logs and counts a task's exception, so that the thread survives it. */
   private final PeriodicTask taskRunner = Tasks.PROCESS.named("timer");
+
   private final Thread thread;
 
   // Guarded by this.
@@ -59,7 +61,7 @@ public final class ThreadTimer implements Timer, AutoCloseable {
     boolean earlier;
     synchronized (this) {
       if (closed) {
-        // Pending requests are answered by the connections, which are closed too.
+        // The client is closing, and fails its pending requests when it closes its connections.
         return NO_OP;
       }
       wheel.add(task, dueNanos);

@@ -22,12 +22,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * A local shared/exclusive lock table that keeps the two-phase commit attempts of one router from
  * conflicting in the cluster, which would cost extra commits and back-off. An attempt holds the
- * keys that it locks in the prepare phase exclusively. The keys of the primary group, which the
- * Commit request writes without locking them, are held in shared mode. An attempt acquires all its
- * keys atomically, and never before an older transaction that waits for one of them, so there is no
- * starvation or deadlock.
+ * keys that it locks in the prepare phase exclusively. The keys of the primary group (the one that
+ * stores the commit decision), which the Commit request writes without locking them, are held in
+ * shared mode. An attempt acquires all its keys atomically, and never before an older transaction
+ * that waits for one of them, so there is no starvation or deadlock.
  *
- * <p>A client has a second queue, for the attempts of {@code FlotillaClient.transact}.
+ * <p>A client has a second queue, for the attempts of its optimistic transactions ({@code
+ * FlotillaClient.transact}).
  *
  * <p>Correctness does not depend on the queue. Thread-safe; the monitor is never held during calls
  * to other objects.
@@ -57,7 +58,8 @@ public final class AttemptQueue {
   /**
    * Creates a queue.
    *
-   * @param wanRttNanos supplies the round-trip time to other sites, which extends the hold time
+   * @param wanRttNanos supplies the round-trip time to other data centers, which extends the hold
+   *     time
    */
   public AttemptQueue(RouterEnvironment.Timer timer, LongSupplier wanRttNanos) {
     this.timer = timer;

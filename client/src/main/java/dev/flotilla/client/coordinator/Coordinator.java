@@ -16,8 +16,9 @@ import java.util.random.RandomGenerator;
 
 /**
  * The two-phase commit coordinator of one router. Applies admission control and holds the state
- * that the {@link TxnCall}s share. A transaction counts against the limits until its locks are
- * resolved, which happens after its caller has the response. Thread-safe.
+ * that the {@link TxnCall}s (one per running transaction) share. A transaction counts against the
+ * limits until its locks are resolved, which happens after its caller has the response.
+ * Thread-safe.
  */
 public final class Coordinator implements TxnService {
   /**
@@ -27,8 +28,8 @@ public final class Coordinator implements TxnService {
   static final long CLEAN_UP_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /**
-   * The maximum number of round trips of an attempt: Prepare, Commit and Resolve each go to a
-   * leader and from there to a majority.
+   * The maximum number of round trips of an attempt: Prepare, Commit and Resolve (which releases
+   * the locks) each go to a leader and from there to a majority.
    */
   static final int ATTEMPT_ROUND_TRIPS = 6;
 
@@ -114,7 +115,7 @@ public final class Coordinator implements TxnService {
 
   /**
    * Releases a caller's reservations (advisory holds on contended keys, "claims" on the wire), with
-   * one {@code Snapshot} query for each part (one group's share of the keys). The responses are
+   * one empty snapshot read for each part (one group's share of the keys). The responses are
    * ignored, because reservations soon expire anyway.
    */
   private CompletableFuture<KvAnswer> releaseReservations(TxnPlan plan, long timeoutNanos) {

@@ -22,10 +22,10 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * Sends the clean-up commands of a two-phase commit to the current owners of their slots. Items
- * that a group rejects are regrouped by the newest slot table and retried. Thread-safe. Futures
- * always complete normally, by the timeout or shortly after, with whether every owner has
- * confirmed.
+ * Sends the clean-up steps (requests) of a two-phase commit attempt to the current owners of their
+ * slots. Items that a group rejects are regrouped by the newest slot table and retried.
+ * Thread-safe. Futures always complete normally, by the timeout or shortly after, with whether
+ * every owner has confirmed.
  */
 record LockCleanup(StepRouter router) {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);

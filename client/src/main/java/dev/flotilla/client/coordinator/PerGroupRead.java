@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A multi-key read that is atomic within each group but not across groups ("loose" on the wire).
- * Only a group that rejects its share of the keys is retried, so a contended key does not cause the
- * other groups to be read twice. The read may reserve its keys (an advisory hold, "claim" on the
- * wire).
+ * Each round sends one step (request) per group. Only a group that rejects its share of the keys is
+ * retried, so a contended key does not cause the other groups to be read twice. The read may
+ * reserve its keys (an advisory hold that makes younger writers yield, "claim" on the wire).
  *
  * <p>Each round begins after all responses of the previous round, so the fields need no lock.
  */

@@ -89,7 +89,8 @@ final class SnapshotCall {
   }
 
   /**
-   * Queries each group for its share of the keys, and continues with {@code next} if all succeed.
+   * Sends each group a step (request) for its {@link TxnPart}, its share of the keys, and continues
+   * with {@code next} if all succeed.
    */
   private CompletableFuture<Optional<KvAnswer>> runRound(
       List<TxnPart> parts,

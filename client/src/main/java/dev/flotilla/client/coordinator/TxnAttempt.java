@@ -240,8 +240,8 @@ final class TxnAttempt {
       return commit.setFailure(failure);
     }
     commit.setPart(plan.message(primaryPart, router.featureLevel())).addAllLocks(locks);
-    // A full storage quota still admits a transaction that deletes an existing key, so each part
-    // says whether the deletes are in its own group or elsewhere.
+    // A group whose storage quota is full rejects writes, unless the transaction also deletes an
+    // existing key. So each part says whether the deletes are in its own group or elsewhere.
     if (commit.getPart().getDeletes() == Deletes.DELETES_ELSEWHERE && !results.hasDeletedKey()) {
       // The other groups deleted nothing, so only this group's deletes can still qualify.
       commit.getPartBuilder().setDeletes(Deletes.DELETES_HERE);
@@ -278,7 +278,8 @@ final class TxnAttempt {
       // Only the session knows the outcome of an earlier copy, so resend without the reservation.
       return inDoubt ? commit() : end(new KvAnswer.KeyReserved(answer.group(), answer.term()));
     }
-    // The primary's slot rejects all ballots up to its fence, so this attempt can never commit.
+    // Aborting an attempt raises the fence of its primary's slot, which rejects all ballots up to
+    // that value. So this attempt can never commit.
     if (result.getStatus() == Status.STATUS_FENCED) {
       coordinator.ballots.observe(result.getFence());
       String message = "the transaction was too slow to keep its locks";

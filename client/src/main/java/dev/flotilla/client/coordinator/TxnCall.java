@@ -50,7 +50,10 @@ final class TxnCall {
   private final TxnDeadline deadline;
   private final long startNanos;
 
-  /** The transaction's priority in this router's queue, which is kept across attempts. */
+  /**
+   * The transaction's priority, across all attempts, in the queue in which this router's
+   * transactions on the same keys wait for each other.
+   */
   private final long arrivalOrder;
 
   private final CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
@@ -124,6 +127,8 @@ final class TxnCall {
       return;
     }
     List<ByteString> toLock = parts.stream().skip(1).flatMap(part -> part.keys().stream()).toList();
+    // The ticket holds the primary group's keys in shared mode, because Commit writes them without
+    // locking them, and all other keys exclusively.
     AttemptQueue.Ticket ticket =
         coordinator.queue.enter(
             arrivalOrder, toLock, parts.getFirst().keys(), deadline.maxWaitNanos());
@@ -164,9 +169,9 @@ final class TxnCall {
             .setRandom(parts.size() == 1 ? 0 : coordinator.random.nextLong())
             .setAnchorSlot(plan.primarySlot())
             .build();
-    // A reservation ("claim" on the wire) is an advisory hold on contended keys. A conflict with an
-    // older one rejects a request before deduplication, which may already have the result. A
-    // possible retry therefore carries no reservation.
+    // A reservation ("claim" on the wire) is an advisory hold on contended keys. A group rejects a
+    // request that conflicts with an older reservation before it checks for a duplicate, which
+    // would hide a stored result. A possible retry therefore carries no reservation.
     Claim reservation = inDoubt || hasCallerIdentity ? null : plan.writeReservation();
     TxnAttempt attempt =
         new TxnAttempt(coordinator, plan, identity, deadline, id, parts, reservation);

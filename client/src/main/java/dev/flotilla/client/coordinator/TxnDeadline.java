@@ -55,7 +55,10 @@ final class TxnDeadline {
     recordWait(reason.phase());
   }
 
-  /** Reports to the caller's retry policy that the time until now was spent in the given phase. */
+  /**
+   * Attributes the time until now to the given phase of the request's latency breakdown, which the
+   * caller's retry policy collects.
+   */
   void recordWait(LatencyPhase phase) {
     retryPolicy.onWait(phase, rejectingGroup, startNanos, router.now());
   }

@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The properties that all two-phase commit attempts of a transaction share, regardless of which
- * groups own its slots. A part is one group's share of the operations, and a step is one request to
- * a group. A reservation ("claim" on the wire) is an advisory hold on contended keys that makes
- * younger writers yield to an older one.
+ * groups own its slots. The primary key is the first key, whose group stores the commit decision. A
+ * part is one group's share of the operations, and a step is one request to a group. A reservation
+ * ("claim" on the wire) is an advisory hold on contended keys that makes younger writers yield to
+ * an older one.
  */
 final class TxnPlan {
   private final List<Command> ops;
@@ -125,7 +126,7 @@ final class TxnPlan {
    * enables new formats).
    */
   Part.Builder message(TxnPart part, int level) {
-    // "Large" selects the higher size limit of release 0.5.
+    // "Large" selects the higher limit on a transaction's size that release 0.5 introduced.
     Part.Builder message = part.message().setLarge(level >= Levels.V0_5);
     if (!writes()) {
       return message.setMaxValueBytes(valueLimit);

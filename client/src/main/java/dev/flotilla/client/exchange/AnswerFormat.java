@@ -49,7 +49,10 @@ public final class AnswerFormat {
                 .setMessage(message));
   }
 
-  /** Encodes the response to a write. Clients expect the sum of an add as {@code KIND_ADDED}. */
+  /**
+   * Encodes the response to a write. Clients expect the new value of an incremented counter as
+   * {@code KIND_ADDED}.
+   */
   public static Answer.Builder encodeWrite(KvRequest.Write write, KvAnswer answer) {
     if (!(write.message().hasAdd() && answer instanceof KvAnswer.Written done)) {
       return encodeKv(answer);
@@ -98,7 +101,8 @@ public final class AnswerFormat {
                   result(Kind.KIND_OUT_OF_BOUNDS, rejected.revision()).setNumber(rejected.value()));
           case KvAnswer.ConditionFailed rejected ->
               out.setKey(result(Kind.KIND_CONDITION_FAILED, rejected.revision()));
-          // The change revision also counts changes of only the expiry. The clock is the group's.
+          // Unlike the revision, the change revision also rises when only the expiry changes.
+          // clockMillis is the group's replicated time, to which the expiry refers.
           case KvAnswer.Found found ->
               out.setKey(
                   result(Kind.KIND_FOUND, found.revision())

@@ -39,10 +39,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Executes a client's requests through balancers. A read returns the whole value, and a scan
- * returns the keys of all groups. {@link #fetchLayout} fetches the cluster's layout (the groups,
- * their members and the owner of each slot), and must succeed before any other method is called.
- * Thread-safe.
+ * Executes a client's requests through balancers, batching the calls in one queue per group. A read
+ * returns the whole value, and a scan returns the keys of all groups. {@link KvService} covers the
+ * sharded keys, and {@link MvccService} the etcd-compatible keyspaces. {@link #fetchLayout} fetches
+ * the cluster's layout (the groups, their members and the owner of each slot), and must succeed
+ * before any other method is called. Thread-safe.
  */
 public final class BalancerService implements KvService, MvccService {
   // The ids of the special queues. A group's queue uses the group's id, which is positive.
@@ -131,8 +132,8 @@ public final class BalancerService implements KvService, MvccService {
 
   /**
    * Checks a group's availability with a linearizable read, and reports success as an empty write
-   * result. The read needs a quorum just as a no-op write does, but not the {@code observe}
-   * permission.
+   * result. The read needs a quorum just as a no-op write does, but does not require the user to
+   * have the monitoring privilege ({@code observe}).
    */
   private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
     return execute(
@@ -172,7 +173,7 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   /**
-   * Queries the position at which a watch on these keys would start now.
+   * Queries the position (one log index per group) at which a watch on these keys would start now.
    *
    * @param found maps the position to the result
    * @param failed maps a failure to the result

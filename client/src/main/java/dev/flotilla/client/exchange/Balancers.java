@@ -34,15 +34,16 @@ import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The HTTP client for the balancers that the user configured. It uses one balancer until that
- * fails, and then fails over to the next. Thread-safe.
+ * The HTTP client for the balancers that the user configured. Each request is an exchange: a batch
+ * of calls, answered by a stream of responses. The client uses one balancer until that fails, and
+ * then fails over to the next. Thread-safe.
  */
 public final class Balancers implements AutoCloseable {
   private static final long MIN_HEADER_TIMEOUT_NANOS = 1_000_000_000L;
 
   /**
-   * The longest wait for response headers, which leaves time to renew a lock's lease at another
-   * balancer.
+   * The longest wait for response headers. An application that holds a distributed lock then still
+   * has time to renew its lease at another balancer.
    */
   private static final long MAX_HEADER_TIMEOUT_NANOS = 3_000_000_000L;
 

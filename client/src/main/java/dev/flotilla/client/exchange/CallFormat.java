@@ -51,7 +51,8 @@ public final class CallFormat {
       case KvRequest.Write write -> {
         Command command = write.message();
         // Writes that need the feature level (the cluster-wide version that enables new formats) of
-        // release 0.4 or later use the generic field.
+        // release 0.4 or later use the call's field "write", which holds any command. Other writes
+        // have one field per operation.
         if (write.operation().level(command) >= Levels.V0_4) {
           yield call.setWrite(command);
         }
@@ -80,6 +81,8 @@ public final class CallFormat {
                   .setNamesOnly(scan.namesOnly())
                   .setKnowsTypes(true));
       case KvRequest.Txn txn -> call.setTxn(TxnOperations.newBuilder().addAllOps(txn.ops()));
+      // The protocol has no calls for the remaining requests, such as the no-op write that probes
+      // whether a group accepts writes.
       case KvRequest.WriteProbe unused -> throw unsupported(request);
       case KvRequest.ExpiredFieldKeys unused -> throw unsupported(request);
       case KvRequest.Count unused -> throw unsupported(request);
@@ -194,7 +197,7 @@ public final class CallFormat {
 
   private static Put.Builder sanitize(Put put) {
     requireNotNegative(put.getTtlMillis());
-    // The restored revision is the one that an import gives the key.
+    // A put that imports an exported key may specify the key's revision (the restored revision).
     requireNotNegative(put.getRestoredRevision());
     Put.Builder known = put.toBuilder().setUnknownFields(NO_FIELDS);
     // An empty condition would waste space in the log.
@@ -210,8 +213,8 @@ public final class CallFormat {
   }
 
   /**
-   * Sets both bounds explicitly, as balancers of all releases do, because deduplication recognises
-   * a retry by its fields.
+   * Sets the minimum and maximum of a counter increment explicitly, as balancers of all releases
+   * do, because deduplication recognises a retry by its fields.
    */
   private static Add.Builder sanitize(Add add) {
     requireNotNegative(add.getTtlMillis());
@@ -237,7 +240,7 @@ public final class CallFormat {
   private static Condition sanitize(Condition condition) {
     return switch (condition.getTestCase()) {
       case REVISION_IS -> Conditions.revisionIs(condition.getRevisionIs());
-      // Unlike the revision, the change revision also rises when only the TTL changes.
+      // A key's change revision is like its revision, but also rises when only the TTL changes.
       case CHANGE_REVISION_IS -> Conditions.changeRevisionIs(condition.getChangeRevisionIs());
       case ABSENT -> Conditions.ABSENT;
       case PRESENT -> Conditions.PRESENT;

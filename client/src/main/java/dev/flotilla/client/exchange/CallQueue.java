@@ -22,9 +22,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Sends calls to a balancer in batches, and retries transient failures until the deadline. Commands
- * get sequence numbers from a retry session (a client session for deduplication). Each group has a
- * separate queue, so that a group without a leader delays no other. Confined to the event loop.
+ * Sends calls to a balancer in batches, each of which is one HTTP request (an exchange), and
+ * retries transient failures until the deadline. Commands get sequence numbers from a retry session
+ * (a client session for deduplication). Each group has a separate queue, so that a group without a
+ * leader delays no other. Confined to the event loop.
  */
 final class CallQueue {
   /**
@@ -79,8 +80,9 @@ final class CallQueue {
   /**
    * Creates a queue.
    *
-   * @param header the request header that all queues of a client share; any of them updates it when
-   *     the balancer reports a different user
+   * @param header the request header that all queues of a client share; it names the client's user,
+   *     because retries are deduplicated per user, and is updated when the balancer authenticates a
+   *     different one
    */
   CallQueue(
       Mode mode,

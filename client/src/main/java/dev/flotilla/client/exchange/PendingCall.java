@@ -23,7 +23,7 @@ final class PendingCall {
 
   /**
    * The client id and sequence number for deduplication, or null for a query and until they are
-   * assigned.
+   * assigned. Its {@code ackedBelow} is the number below which the client has received all results.
    */
   @Nullable CallerIdentity identity;
 

@@ -113,7 +113,8 @@ public final class KeyWatch {
 
   /**
    * The running query of all groups for the position of a new watch, or for the next position after
-   * lost changes.
+   * lost changes. An {@code EpochRound} repeats the query until all responses match one epoch
+   * (version) of the slot table.
    */
   private @Nullable EpochRound<MvccAnswer> positionQuery;
 

@@ -26,7 +26,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Creates and tracks the watches on sharded keys of one process, and notifies them when groups are
  * added to or removed from the cluster's layout (the groups, their members and the owner of each
- * slot). A group's epoch is the slot table version of its last slot migration.
+ * slot). A group's epoch is the slot table version of its last slot migration. A watch's position
+ * is the next log index to read in each group.
  */
 public final class KeyWatches implements AutoCloseable {
   /** How long a position query waits for a group that has never had a slot. */
@@ -85,9 +86,9 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   /**
-   * Queries all groups for their log positions; see {@link #positionOf}. The responses are
-   * consistent with one slot table, because a watch that began before a migration in the source
-   * group and after it in the destination would skip changes.
+   * Queries all groups for their log positions; see {@link #positionOf}. The returned round repeats
+   * its queries until the responses are consistent with one slot table, because a watch that began
+   * before a migration in the source group and after it in the destination would skip changes.
    *
    * @param retryFailures whether to retry a group that does not respond, instead of ending the
    *     round

@@ -23,7 +23,10 @@ import org.jspecify.annotations.Nullable;
  * before the attempt is never removed, because its client may rely on it.
  */
 public final class Contender {
-  /** The page size of a scan, small enough that no memory must be reserved for the response. */
+  /**
+   * The page size of a scan. It stays below 16 KiB, the response size above which a read must first
+   * reserve memory.
+   */
   private static final int PAGE_BYTES = 12 << 10;
 
   /** What to do next. */
@@ -104,7 +107,8 @@ public final class Contender {
                   .addFailure(
                       RequestOp.newBuilder().setRequestRange(RangeRequest.newBuilder().setKey(key)))
                   .build());
-      // A plain key has this contender's name but is not attached to its lease.
+      // A plain key is an existing key with the same name as this contender's key, but without its
+      // lease.
       case DELETE_PLAIN_KEY -> new Step.Write(LockKeys.deleteIfWrittenAt(key, plainKeyRevision));
       case SCAN -> {
         RangeRequest.Builder page = LockKeys.candidates(name).setMaxCreateRevision(createRevision);

@@ -42,8 +42,9 @@ public final class MetaFollower implements AutoCloseable {
       new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
   /**
-   * The timeout after which a long poll is repeated, because the replica may be partitioned. Until
-   * then, requests whose slot has migrated may be waiting for the new slot table.
+   * The timeout after which a long poll is repeated, because the replica may be partitioned. It is
+   * short because the copy may hold the slot table, whose update a router needs to reach a migrated
+   * slot.
    */
   private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(2), null);
 

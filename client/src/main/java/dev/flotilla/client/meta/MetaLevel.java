@@ -8,8 +8,9 @@ import java.util.function.Supplier;
 
 /**
  * Reads the feature level (the cluster-wide version that enables new formats) from the metadata
- * group on demand, because the copy of a {@link MetaFollower} may be seconds behind. Concurrent
- * callers share one read, so requests that need a higher level do not overload that group.
+ * group on demand, because the router's copy, which a {@link MetaFollower} updates in the
+ * background, may be seconds behind. Concurrent callers share one read, so requests that need a
+ * higher level do not overload that group.
  */
 final class MetaLevel implements LevelSource {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);

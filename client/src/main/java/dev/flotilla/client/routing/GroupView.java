@@ -27,8 +27,8 @@ public record GroupView(
   }
 
   /**
-   * The name of the metadata group, which is of the kind {@code MVCC} and stores the cluster's
-   * configuration but no user data.
+   * The name of the metadata group, which is of the kind {@code MVCC} (an etcd-style store) and
+   * stores the cluster's configuration but no user data.
    */
   public static final String META = "meta";
 

@@ -25,29 +25,33 @@ import java.util.stream.Stream;
 
 /**
  * The state transitions of the backup record, which the metadata group stores. For each target
- * (backup storage location), the record holds the backup progress and a lease that admits one
- * writing process at a time. The record also identifies the cluster's generation (one history of
- * the cluster; a restore starts a new one) and the generations it descends from.
+ * (backup storage location), the record holds the backup progress (the times of the last backup and
+ * of the newest restorable point) and a lease that admits one writing process at a time, identified
+ * by a token. The record also identifies the cluster's generation (one history of the cluster; a
+ * restore starts a new one) and the generations it descends from.
  */
 public final class BackupRecords {
   /**
-   * The record's key. It is kept outside the cluster state, because every process watches that
-   * state and every node writes it to disk.
+   * The record's key. It is kept apart from the keys that describe nodes and groups, because every
+   * process watches those and every node writes them to disk.
    */
   public static final String KEY = "backup/record";
 
   public static final int MIN_TTL_MILLIS = 1_000;
   public static final int MAX_TTL_MILLIS = 600_000;
 
-  /** How long nodes retain unarchived log entries for a log archiver that is restarting. */
+  /**
+   * How long nodes retain unarchived log entries for a restarting log archiver (a writer that
+   * continuously copies the Raft logs to its target).
+   */
   static final long ARCHIVER_RESTART_GRACE_MILLIS = 600_000;
 
   /** The number of targets beyond which a new target evicts one that expects no further backup. */
   static final int MAX_TARGETS = 16;
 
   /**
-   * The hard limit on targets. A target that still expects backups is never evicted, because that
-   * would silence its alerts.
+   * The hard limit on targets. A target that still expects backups is never evicted, because its
+   * overdue backups would then raise no alert.
    */
   static final int HARD_MAX_TARGETS = 64;
 
@@ -70,8 +74,10 @@ public final class BackupRecords {
   /**
    * The state of the metadata group's leader at the time of an update.
    *
-   * @param millis the metadata group's current time
-   * @param aheadMillis how far that time is ahead of the nodes' wall clocks
+   * @param millis the time of the metadata group's replicated clock, which follows its leaders'
+   *     wall clocks but never goes back
+   * @param aheadMillis how far that time is ahead of the nodes' wall clocks, as after one of them
+   *     was set back
    * @param level the feature level (the cluster-wide version that enables new formats)
    */
   public record UpdateContext(long millis, long aheadMillis, int level) {}
@@ -89,8 +95,8 @@ public final class BackupRecords {
   }
 
   /**
-   * Returns the initial record of a restored or recovered cluster, which lists only the ancestor
-   * generations.
+   * Returns the initial record of a cluster that is rebuilt from a backup or from surviving
+   * replicas. The record lists only the ancestor generations.
    */
   public static BackupRecord childOf(BackupRecord parent) {
     return BackupRecord.newBuilder()
@@ -126,10 +132,7 @@ public final class BackupRecords {
     return update(record, request, new UpdateContext(nowMillis, 0, Levels.NEWEST), random);
   }
 
-  /**
-   * Applies the request in a cluster whose time may be ahead of the wall clocks, or whose feature
-   * level may not be the newest.
-   */
+  /** Applies the request with an explicit clock offset and feature level. */
   public static BackupRecord update(
       BackupRecord record,
       UpdateRecordRequest request,
@@ -163,7 +166,8 @@ public final class BackupRecords {
     if (retires) {
       return next.removeTargets(request.getTarget()).build();
     }
-    // A writer asks to leave a generation if the nodes' data directories were rolled back.
+    // A writer asks to leave a generation if it finds that the nodes run on older copies of their
+    // data, so that the history has forked.
     if (record.getGeneration() == 0 || record.getGeneration() == request.getLeaveGeneration()) {
       next.setGeneration(random.nextLong(1, Long.MAX_VALUE))
           .clearAncestors()

@@ -76,7 +76,8 @@ public final class CutCoordinator {
   /**
    * Makes one attempt to take a cut.
    *
-   * @param state any committed cluster state; at worst, a stale state makes the attempt fail
+   * @param state any committed version of the cluster state (the metadata group's record of all
+   *     nodes and groups); at worst, a stale one makes the attempt fail
    * @return a future that fails with a {@link CutFailedException} or with the store's exception if
    *     no cut was taken
    */
@@ -121,8 +122,8 @@ public final class CutCoordinator {
     }
 
     /**
-     * Sends a hold request to the nodes, and returns the leaders by group id. A limit of 0 blocks
-     * no writes.
+     * Asks the nodes to block writes for at most {@code limitMillis}, and returns the leaders by
+     * group id. A limit of 0 blocks no writes.
      */
     CompletableFuture<SortedMap<Integer, Leader>> requestHolds(
         SortedSet<Integer> nodes, int limitMillis) {

@@ -1,10 +1,10 @@
 package dev.flotilla.control.backup;
 
 /**
- * The adaptive timeout for holds. During a consistent cut for a backup, each leader holds (blocks)
- * writes until the coordinator releases it or this timeout expires. Writes wait for the full
- * timeout only if the coordinator fails, so the timeout is kept just long enough for cuts to
- * succeed. Thread-safe.
+ * The adaptive timeout for holds. While a coordinator takes a cut for a backup (one log position
+ * per group, all at the same instant), each leader holds (blocks) writes until the coordinator
+ * releases it or this timeout expires. Writes wait for the full timeout only if the coordinator
+ * fails, so the timeout is kept just long enough for cuts to succeed. Thread-safe.
  */
 final class HoldLimit {
   static final int MIN_MILLIS = 20;

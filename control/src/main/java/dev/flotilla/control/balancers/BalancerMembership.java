@@ -34,10 +34,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps one balancer registered in the metadata group under a lease. This class also watches the
- * roster (the registered balancers and the holder of each Redis Sentinel master name), and commits
- * the {@link RosterChanges} that are due. The public methods are thread-safe, and all state changes
- * happen on the timer's thread.
+ * Keeps one balancer registered in the metadata group under a lease. Balancers can act as Redis
+ * Sentinels, and then elect one balancer as the master for each configured master name. This class
+ * also watches the roster (the registered balancers and the holder of each master name), and
+ * commits the {@link RosterChanges} that are due. The public methods are thread-safe, and all state
+ * changes happen on the timer's thread.
  */
 public final class BalancerMembership implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerMembership.class);
@@ -102,7 +103,7 @@ public final class BalancerMembership implements AutoCloseable {
    * Creates the membership of the balancer {@code self}.
    *
    * @param level supplies the feature level (the cluster-wide version that enables new formats);
-   *     nothing is written below level 7
+   *     nothing is written below {@code Levels.V0_6}, the level of release 0.6
    * @param reachesMajority tests whether a majority of some group responds to this balancer
    * @param isHostUnresponsive tests whether the nodes on an address's host have stopped responding
    */
@@ -240,8 +241,8 @@ public final class BalancerMembership implements AutoCloseable {
    */
   private CompletableFuture<Void> onLeaseRenewed(long revision) {
     renewedNanos = now();
-    // Other leases are checked here because only a successful write proves that a new leader has
-    // restarted the lease timers.
+    // A new leader of the metadata group restarts all lease timers. Other leases are checked here,
+    // because only a successful write proves that it has done so.
     for (BalancerRecord other : roster().alive()) {
       if (!other.getName().equals(self.getName())
           && !roster().mastersOf(other).isEmpty()
@@ -339,8 +340,8 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   /**
-   * Returns whether the earlier process offered the same master names and did not shut down
-   * gracefully.
+   * Returns whether the process that last registered under this balancer's name offered the same
+   * master names, and did not shut down gracefully.
    */
   private boolean isReturnFromFailure(BalancerRecord earlier) {
     return earlier.getMastersList().equals(self.getMastersList())

@@ -12,8 +12,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * An immutable snapshot of the registered balancers and of the holder of each Redis Sentinel master
- * name, as stored in the metadata group at one revision.
+ * An immutable snapshot of the registered balancers, as stored in the metadata group at one
+ * revision. Each balancer has a permanent record, and a leased key that exists while it is alive.
+ * Balancers emulate Redis Sentinel, so the roster also says which balancer holds (is announced as
+ * the master for) each master name.
  */
 public final class BalancerRoster {
   // These prefixes are part of the persistent format. The last three are followed by a balancer
@@ -118,6 +120,7 @@ public final class BalancerRoster {
   BalancerSummary status(BalancerRecord record, boolean alive) {
     String inactiveState =
         record.getState() == State.STATE_STOPPED ? BalancerSummary.STOPPED : BalancerSummary.DOWN;
+    // The lease has expired, but no other balancer has recorded the time of the failure yet.
     boolean diedUnobserved = !alive && record.getState() == State.STATE_STARTED;
     return new BalancerSummary(
         record.getName(),

@@ -23,7 +23,7 @@ final class BalancerFindings {
 
   /**
    * Builds a warning that names no groups and suggests no shell commands. Braces in a phrase
-   * enclose its singular and plural forms.
+   * enclose its singular and plural forms, and the runbook is the documentation of the remedy.
    */
   private static Finding finding(BalancerSummary balancer, boolean anyRunning) {
     return new Finding(

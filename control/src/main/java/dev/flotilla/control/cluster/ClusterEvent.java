@@ -121,7 +121,8 @@ public record ClusterEvent(
         };
     String group = event.getGroup() == 0 ? null : event.getGroupName();
     String text = formatter.format(node, event);
-    // All nodes report the same deletion, and their reports must be equal to be merged.
+    // Every node is notified of a mass deletion and reports it. Omitting the node makes these
+    // events equal, so that the timeline shows only one.
     String subject = kind == Kind.MASS_DELETION ? null : node;
     return Optional.of(
         new ClusterEvent(

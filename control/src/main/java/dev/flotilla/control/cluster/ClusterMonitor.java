@@ -103,8 +103,8 @@ public final class ClusterMonitor {
   }
 
   /**
-   * Returns the addresses of the nodes that belong to no known group. Members are queried at the
-   * caller's addresses instead, which may differ from those in the cluster state.
+   * Returns the addresses of the nodes that belong to no known group. Members are queried at their
+   * addresses in {@code known} instead, which may differ from those in the cluster state.
    */
   private static List<String> nonMemberAddresses(List<GroupView> known, ClusterState state) {
     Map<Integer, String> addresses = state.addresses();

@@ -217,7 +217,10 @@ public record ClusterView(
     return overview == null ? List.of() : overview.sites();
   }
 
-  /** Returns the round-trip times between zones, or an empty list without an {@link #overview}. */
+  /**
+   * Returns the round-trip times between the nodes' availability zones, or an empty list without an
+   * {@link #overview}.
+   */
   public List<SiteRoundTrip> roundTrips() {
     return overview == null ? List.of() : overview.roundTrips();
   }
@@ -418,8 +421,8 @@ public record ClusterView(
     /** The replica is waiting to become a member. */
     JOINING,
     /**
-     * The replica lost its data, so its identity differs from the one that the group has registered
-     * for its node.
+     * The replica lost its data. It has a new random id, so the group no longer recognizes it as
+     * its member on that node.
      */
     REPLACED,
     REMOVED,

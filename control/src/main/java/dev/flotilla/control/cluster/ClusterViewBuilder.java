@@ -27,7 +27,11 @@ import java.util.function.IntPredicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Builds a {@link ClusterView} by merging the nodes' status responses with the previous view. */
+/**
+ * Builds a {@link ClusterView} (the observed state of all nodes and groups) by merging the nodes'
+ * responses to one status poll with the previous view. A {@link GroupView} is what was known about
+ * a group before the poll, and supplies the members if no replica reports them.
+ */
 final class ClusterViewBuilder {
   static final IntFunction<String> NAMES_BY_ID = node -> "n" + node;
 
@@ -137,7 +141,8 @@ final class ClusterViewBuilder {
             .findFirst()
             .orElse(previous.cluster());
     List<ClusterEvent> events = events(groups, hasAcceptedWrites);
-    // The desired state, quotas, rejected commands and balancers are added to the view later.
+    // The last four components (desired state, quotas, rejected commands and balancers) are filled
+    // in later.
     return new ClusterView(
         atMillis, cluster, groups, all, events, null, List.of(), List.of(), List.of());
   }

@@ -23,7 +23,8 @@ import java.util.stream.Stream;
 
 /**
  * A cluster's problems and their remedies, as shown by the command line, the readiness probe and
- * the dashboard. A diagnosis is a pure function of a {@link ClusterView}.
+ * the dashboard. A diagnosis is a pure function of a {@link ClusterView}, the result of polling
+ * every node's status.
  *
  * @param findings the problems, most severe first; empty if the cluster is healthy
  * @param lostShare the fraction of all keys whose group accepts no writes, or 0 if the groups'
@@ -108,7 +109,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       Overview overview = view.overview();
       if (overview != null) {
         overview.progress().moves().forEach(this::examine);
-        // A node that is paused or being removed is expected to stop.
+        // A node that an operator has paused for maintenance, or is removing, is expected to stop.
         overview.nodes().stream()
             .filter(
                 node -> node.groups().isEmpty() && !node.answers() && node.state().equals("active"))
@@ -229,7 +230,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       return findings.flatMap(finding -> finding.subjects().stream()).distinct().toList();
     }
 
-    /** Explains why a group accepts no writes. */
+    /**
+     * Explains why a group accepts no writes. A {@link Runbook} constant names a section of the
+     * operators' runbook: {@code NO_LEADER_SEEN} applies if a quorum responds but none of it leads,
+     * and {@code NO_LEADER} if the quorum is lost or the leader cannot serve.
+     */
     private void examine(Group group) {
       int shortfall = group.quorumShortfall();
       Member leader = group.leader();

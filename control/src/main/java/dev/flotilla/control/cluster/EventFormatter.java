@@ -16,8 +16,13 @@ final class EventFormatter {
   private static final Pattern CALLER_ADDRESS = Pattern.compile("/?(\\[[^]]+]|[0-9.]+):[0-9]+$");
   private static final Pattern GROUP_OR_NODE_ID =
       Pattern.compile("\\b(group|node) ([0-9]{1,9})\\b");
+
+  /**
+   * Matches the events of the lease that gives one process the right to write to a backup location.
+   */
   private static final Pattern LEASE =
       Pattern.compile("(take|release) the lease for backups to (.*)");
+
   private static final Pattern STARTED = Pattern.compile("\\S+ runs (\\S+) for .*");
 
   private final Map<Integer, String> groupNames;
@@ -46,7 +51,8 @@ final class EventFormatter {
             ? node + " has started with version " + started.group(1)
             : event.getText();
       }
-      // A restore needs the exact time, which the dashboard would otherwise round.
+      // Restoring the data to just before the deletion needs the exact time, which the dashboard
+      // would otherwise round.
       case EVENT_KIND_MASS_DELETION ->
           "At " + Instant.ofEpochMilli(event.getAtMillis()) + " " + event.getText();
       default -> event.getText();

@@ -61,9 +61,13 @@ public record Finding(
         + (subjects.size() > 1 ? ofSeveral : cause + "; " + remedy);
   }
 
-  /** A section of {@code docs/operate/runbook.md}. */
+  /**
+   * A section of {@code docs/operate/runbook.md}, which explains how to handle one kind of problem.
+   */
   public enum Runbook {
+    /** A group has lost its quorum, or its leader cannot serve. */
     NO_LEADER("FlotillaNoLeader"),
+    /** A majority of a group runs, but has elected no leader. */
     NO_LEADER_SEEN("FlotillaNoLeaderSeen"),
     NODE_DOWN("FlotillaNodeDown"),
     NODE_DEGRADED("FlotillaNodeDegraded"),
@@ -73,11 +77,16 @@ public record Finding(
     FOLLOWER_SILENT("FlotillaFollowerSilent"),
     DISK_FULL("FlotillaDiskFull"),
     SLOW_FSYNC("FlotillaSlowFsync"),
+    /** A slot migration does not finish. */
     MOVE_STUCK("FlotillaMoveStuck"),
     LOCK_STUCK("FlotillaLockStuck"),
+    /** A group would not survive the loss of one node, machine or zone. */
     GROUP_FRAGILE("FlotillaGroupFragile"),
+    /** One site (data centre) has a majority of a group's voters. */
     SITE_HOLDS_MAJORITY("FlotillaSiteHoldsMajority"),
+    /** A node's zone is not among the configured sites. */
     SITE_NOT_LISTED("FlotillaSiteNotListed"),
+    /** The replicated clock by which a group's keys expire is ahead of the nodes' wall clocks. */
     TIME_AHEAD("FlotillaTimeAhead"),
     QUOTA_FULL("FlotillaQuotaFull"),
     QUOTA_NEARLY_FULL("FlotillaQuotaNearlyFull"),

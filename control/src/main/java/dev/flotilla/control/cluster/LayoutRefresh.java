@@ -69,7 +69,8 @@ public final class LayoutRefresh implements AutoCloseable {
     this.network = network;
     this.environment = environment;
     this.pollTask = environment.task("layout-refresh");
-    // The metadata group usually delivers the layout before this first poll.
+    // The router usually gets the layout from its watch on the metadata group before this first
+    // poll.
     environment.timer().after(pauseNanos, this::poll);
   }
 

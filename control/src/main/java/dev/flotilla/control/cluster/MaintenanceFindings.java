@@ -142,8 +142,8 @@ final class MaintenanceFindings {
   }
 
   /**
-   * Returns the learners that will become additional voters once they have caught up. A leader
-   * demotes a voter that has lost its data to such a learner.
+   * Returns the learners that will become additional voters, rather than replace a member, once
+   * they have caught up. A leader demotes a voter that has lost its data to such a learner.
    */
   private static List<Member> pendingVoters(Group group) {
     return group.members().stream()
@@ -227,7 +227,10 @@ final class MaintenanceFindings {
     }
   }
 
-  /** Reports the overdue backups and failing tasks of a target (backup storage location). */
+  /**
+   * Reports the overdue backups of a target (backup storage location), and the failing tasks of the
+   * process that writes to it. A continuous target also receives an archive of the Raft logs.
+   */
   private void examineBackupTarget(BackupTargetStatus target) {
     String name = target.getName();
     examineTasks("the service for " + name, target.getFailingTasksList());

@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds the storage quota problems for a {@link Diagnosis}. A full quota is only a warning, because
- * the quota is working as intended and the cluster still serves all other keys.
+ * Finds the problems with storage quotas (limits on the bytes under a key prefix) for a {@link
+ * Diagnosis}. A full quota is only a warning, because the quota is working as intended and the
+ * cluster still serves all other keys.
  */
 final class QuotaFindings {
   private static final int NEARLY_FULL_PERCENT = 80;
@@ -43,6 +44,7 @@ final class QuotaFindings {
                 Runbook.QUOTA_NEARLY_FULL));
       }
     }
+    // The metadata group's leader sums the usage of all groups.
     if (!view.quotas().isEmpty()
         && view.groups().stream().anyMatch(group -> group.isMeta() && !group.acceptsWrites())) {
       findings.add(

@@ -51,11 +51,18 @@ public final class ClusterDriver implements AutoCloseable {
   private final LongSupplier wallMillis;
   private final PlacementOptions placement;
   private final GroupLifecycle groups;
+
+  /**
+   * Tracks leadership transfers, whereas {@link #replicaMoves} relocates replicas between nodes.
+   */
   private final LeaderMoves leaderMoves = new LeaderMoves();
+
   private final ReplicaMoves replicaMoves;
   private final HealthMonitor health;
   private final SlotMover slotMover;
   private final QuotaEnforcer quotas;
+
+  /** Propagates a requested increase of the maximum value size to all groups. */
   private final LimitRaiser valueLimitRaiser;
 
   private @Nullable ClusterState state;
@@ -194,6 +201,7 @@ public final class ClusterDriver implements AutoCloseable {
     round.start(plan);
     leaderMoves.advance(baseState, reports, nowNanos, round);
     replicaMoves.advance(baseState, reports, nowNanos, round);
+    // Record when a group's membership changed unplanned, or its data size became unbalanced.
     round.recordTimestamps(plan);
     StateChange change = round.change();
     return change.isEmpty()

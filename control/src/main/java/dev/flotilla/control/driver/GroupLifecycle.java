@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Advances groups through their lifecycle. A bootstrapping ({@code FOUNDING}) group is activated
- * once it serves requests, which adds it to the consistent-hash ring. A draining group is removed
- * once all its slots have migrated away.
+ * once it serves requests, which adds it to the consistent-hash ring that assigns the slots. A
+ * draining group is removed once all its slots have migrated away. A "move" is a pending transfer
+ * of slots, of a replica or of a leadership.
  */
 final class GroupLifecycle {
   /** How long a drained group is kept, so that watches can read its last changes. */
@@ -55,7 +56,8 @@ final class GroupLifecycle {
                         .clearLeaderMove()
                         .build())
                 .delete(StateKeys.GROUPS + id);
-        // Keep the group's evictions and rejected writes in the storage quotas' totals.
+        // Storage quotas count evictions and rejected writes across all groups. Keep this group's
+        // contribution to those counts.
         quotas.keepCountersOfRemovedGroup(state, id, removal);
         changes.add(removal);
       }

@@ -11,9 +11,10 @@ import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks the leadership transfers that are recorded in the metadata group, and clears each when it
- * completes or times out. The {@link NodeAgent} on the current leader performs the transfer, so the
- * metadata group's leader needs no permission to send such commands to other nodes.
+ * Tracks the leadership transfers ("leader moves") that are recorded in the metadata group, and
+ * clears each when it completes or times out. Every node watches those records with its {@link
+ * NodeAgent}, and transfers its own leaderships, so the metadata group's leader needs no permission
+ * to send such commands to other nodes.
  */
 final class LeaderMoves {
   /** The time after which an unfinished transfer is abandoned, so that it can be planned again. */

@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Executes a request to raise the maximum value size. The limit is raised in every group first, and
  * only then in the cluster settings, which balancers watch and new groups start from. A balancer
- * therefore never admits a value that some group would reject. All methods and callbacks run on the
- * control loop's serial executor.
+ * therefore never admits a value that some group would reject. All methods and callbacks must run
+ * on the same serial executor.
  */
 final class LimitRaiser {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);

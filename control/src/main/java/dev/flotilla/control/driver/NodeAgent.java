@@ -38,7 +38,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>The agent runs one round at a time, and each round compares the node's status with the newest
  * cluster state. A round follows every state update, every {@link #wake}, and every round that had
- * work to do or failed. All methods and callbacks run on the serial executor.
+ * work to do or failed. All methods and callbacks run on one serial executor.
+ *
+ * <p>In the cluster state, a {@link GroupSpec} is a group's desired state, including any requested
+ * leadership transfer ({@link LeaderMove}), and a {@link GroupLayout} holds its published
+ * membership.
  */
 public final class NodeAgent implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(NodeAgent.class);

@@ -9,8 +9,9 @@ import dev.flotilla.control.planner.PlacementSettings;
  *
  * @param initialSettings the settings from the cluster's configuration file, which are copied into
  *     the metadata group once, at feature level (cluster-wide version) 4 or higher
- * @param health the failure detection settings; the stored placement settings override the delays
- *     after which a node is degraded, recovered or dead
+ * @param health the failure detection settings; the placement settings in the metadata group
+ *     override the delays after which a node counts as degraded (persistently slow), recovered or
+ *     dead
  */
 public record PlacementOptions(
     PlacementSettings initialSettings, HealthSettings health, PlacementListener listener) {

@@ -34,7 +34,10 @@ import org.jspecify.annotations.Nullable;
  * group's leader). The write records the steps that start and end, such as replica moves and
  * leadership transfers, and the timestamps from which the cooldowns between steps are measured. It
  * commits only if no step or setting has changed concurrently, so the limits on concurrent steps
- * hold even with two drivers.
+ * hold even if a deposed leader's driver is still running.
+ *
+ * <p>A {@link GroupSpec} is a group's desired state, and a {@link GroupLayout} holds its actual
+ * members.
  */
 final class PlacementRound {
   /**
@@ -59,6 +62,7 @@ final class PlacementRound {
     // A step's cause (its rule and reason) and the timestamps require the feature level
     // (cluster-wide version) of release 0.3.
     this.storesCausesAndTimestamps = state.featureLevel() >= Levels.V0_3;
+    // The restart permit is the lease that lets one node at a time restart.
     this.change =
         new StateChange(state)
             .requireNoWrites(StateKeys.GROUP_SPECS)
@@ -146,6 +150,7 @@ final class PlacementRound {
                 .setPoints(step.to())
                 .setGrew(step.to() > step.from())
                 .setTotalBytes(totalBytes));
+    // Slot migrations ("moves") must be enabled once, in the feature level's record.
     if (!state.slotMigrationEnabled()) {
       change.put(
           ClusterLevel.newBuilder().setLevel(state.featureLevel()).setMovesAllowed(true).build());

@@ -36,8 +36,9 @@ final class ReplicaMoves {
   private static final long MAX_CATCH_UP_MILLIS = TimeUnit.DAYS.toMillis(1);
 
   /**
-   * The transfer rate assumed for the catch-up timeout. It is a third of the snapshot transfer rate
-   * under load, because the files are larger than the data that they hold.
+   * The transfer rate assumed for the time that a new replica gets to catch up. It is a third of
+   * the snapshot transfer rate under load, because the files are larger than the data that they
+   * hold.
    */
   private static final long CATCH_UP_BYTES_PER_MILLI = 4 << 10;
 
@@ -46,7 +47,8 @@ final class ReplicaMoves {
   /** Groups with a call in flight. */
   private final SortedSet<Integer> changing = new TreeSet<>();
 
-  // Both maps are keyed by group id.
+  // By group id: when the last change was requested, and since when the move's destination node
+  // (the target) has been unable to take the replica.
   private final SortedMap<Integer, Long> lastRequestNanos = new TreeMap<>();
   private final SortedMap<Integer, Long> targetStuckSince = new TreeMap<>();
 
@@ -94,7 +96,7 @@ final class ReplicaMoves {
     boolean sourceRemoved =
         !leader.getVotersList().contains(from) && !leader.getLearnersList().contains(from);
     if (targetIsVoter && sourceRemoved) {
-      return false; // The group's leader will publish the new membership.
+      return false; // The group's leader will publish the new membership to the metadata group.
     }
     ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setGroup(group);
     // A move that cannot finish must time out, or it would block the group's repairs and the

@@ -23,8 +23,10 @@ import org.jspecify.annotations.Nullable;
  * <p>A node hosts a group if it is a member, a founder (one of the initial voters that bootstrap
  * the group), or the destination of a replica move. It deletes a replica when the group is removed,
  * or when the cluster state has a committed membership that excludes the node and is at least as
- * new as the replica's own. A stale state therefore never deletes a voter. Below feature level
- * (cluster-wide version) 3, the plan is empty.
+ * new as the replica's own. A stale state therefore never deletes a voter.
+ *
+ * <p>A {@link GroupSpec} is a group's desired state, and a {@link GroupLayout} holds its recorded
+ * membership. Below feature level (cluster-wide version) 3, the plan is empty.
  */
 public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   /**
@@ -113,9 +115,9 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   }
 
   private static boolean isRemovalCommitted(@Nullable GroupLayout group, ReplicaStatus replica) {
-    // A membership at index 0 comes from the configuration file. No leader has committed it, and
-    // the conversion of data from the oldest on-disk format may have bootstrapped the group on
-    // other nodes.
+    // A membership at index 0 comes from the configuration file. No leader has committed it, and a
+    // group whose data was converted from the oldest on-disk format may have been bootstrapped on
+    // other nodes than it lists.
     return group != null
         && (group.getMembers().getIndex() > 0 || replica.getMembersCount() == 0)
         && !isOlder(group.getMembers(), replica.getMembershipTerm(), replica.getMembershipIndex());

@@ -18,8 +18,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Wraps the control loop's asynchronous dependencies so that all their callbacks and timers run on
- * one serial executor, and the control logic needs no locks. No callback runs after {@link #close}.
+ * Wraps the asynchronous dependencies of the cluster's control loop so that all their callbacks and
+ * timers run on one serial executor, and the control logic needs no locks. No callback runs after
+ * {@link #close}.
  */
 final class SerialCallbacks {
   private final Executor serial;

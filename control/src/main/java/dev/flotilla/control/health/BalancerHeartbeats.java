@@ -15,9 +15,9 @@ import java.util.function.Supplier;
 
 /**
  * Sends a balancer's heartbeats to all nodes that host a replica. Each heartbeat lists the nodes
- * that the balancer cannot reach, so the health monitor on the metadata group's leader learns of
- * them even if its own node is among them. The heartbeats stop when the environment's timer shuts
- * down.
+ * that the balancer cannot reach, and each recipient includes that list in its status. The metadata
+ * group's leader, which polls all nodes to detect failures, thus learns of them even if it is among
+ * them. The heartbeats stop when the environment's timer shuts down.
  */
 public final class BalancerHeartbeats {
   static final int MAX_UNREACHABLE = 64;

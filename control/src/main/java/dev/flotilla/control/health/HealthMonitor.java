@@ -21,8 +21,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls every node's status once per interval, and keeps the health marks (the stored records of
- * which nodes are suspect, dead or degraded) up to date in the metadata group. The monitor runs on
- * that group's leader. Nodes are polled independently, so a slow node delays no other.
+ * which nodes are suspect, dead or degraded, that is, persistently slow) up to date in the metadata
+ * group. The monitor runs on that group's leader. Nodes are polled independently, so a slow node
+ * delays no other.
  *
  * <p>All methods, and all callbacks of the constructor's arguments, must run on one serial
  * executor. The monitor stops when its timer stops firing.

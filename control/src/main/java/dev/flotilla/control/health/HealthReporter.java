@@ -19,8 +19,10 @@ import java.util.stream.Stream;
 /**
  * Measures the local node's health, and summarizes a sliding window in a report. The reporter sends
  * heartbeats to the next two nodes by id, so each node has at most four links in a cluster of any
- * size. It stops when its timer shuts down. The timer should be dedicated to this class, because a
- * late tick counts as a process pause. Thread-safe.
+ * size. Balancers also send heartbeats to this node, each with a {@link BalancerReport} on their
+ * link and on the nodes that they cannot reach. The reporter stops when its timer shuts down. The
+ * timer should be dedicated to this class, because a late tick counts as a process pause.
+ * Thread-safe.
  */
 public final class HealthReporter {
   private static final int NEIGHBOURS = 2;
@@ -36,8 +38,8 @@ public final class HealthReporter {
   private static final int IDLE_TICKS_PER_HEARTBEAT = 3;
 
   /**
-   * The minimum number of slowest fsyncs that the percentile excludes, because so few samples are
-   * not significant.
+   * The minimum number of slowest fsyncs that the reported 99th percentile excludes, because so few
+   * samples are not significant.
    */
   private static final int FSYNC_OUTLIERS = 3;
 

@@ -4,9 +4,10 @@ import java.time.Duration;
 
 /**
  * The timing parameters of phi accrual failure detection and of node health scores, which range
- * from 0 to 100.
+ * from 0 to 100. A degraded node is persistently slow, and should lead no group.
  *
- * @param interval the time between two reports of a node, and between two heartbeats of a balancer
+ * @param interval the time between two polls of a node's health report, and between two heartbeats
+ *     from a balancer to a node
  * @param window the period that a report covers
  * @param allowedPause the delay that the failure detector tolerates in addition to the usual
  *     interval
@@ -16,8 +17,8 @@ import java.time.Duration;
  * @param recoveredAfter how long a degraded node's score must be above 80 before the node has
  *     recovered
  * @param deadAfter how long a node must be suspect before it is declared dead
- * @param rejoinRetention how long a node's health record retains the time at which the node became
- *     reachable again
+ * @param rejoinRetention how long the cluster remembers when an unreachable node came back, in
+ *     order to delay giving it leaderships
  */
 public record HealthSettings(
     Duration interval,

@@ -41,7 +41,10 @@ public record HealthSummary(
         : this;
   }
 
-  /** Returns whether the node currently shows the symptom, as opposed to recovering from it. */
+  /**
+   * Returns whether the node currently shows the symptom. A recovering node, which scores well
+   * again but is still marked as degraded, lists its earlier symptom without showing it.
+   */
   public boolean hasSymptom(Symptom other) {
     return symptom.equals(name(other)) && !new Score(score, other, reason).isGood();
   }

@@ -24,7 +24,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Classifies nodes as suspect, dead or degraded (persistently slow) from their status responses
  * over time. The tracker is part of the driver (the control loop on the metadata group's leader),
- * which stores each classification in the metadata group as a {@link HealthMark}.
+ * which stores each classification in the metadata group as a {@link HealthMark}. A node's {@link
+ * Score} rates its performance against the other nodes.
  */
 final class HealthTracker {
   /** Keeps one write to the metadata group within the transaction size limits. */
@@ -185,8 +186,8 @@ final class HealthTracker {
 
   /**
    * Marks a node as alive. The time at which it became reachable again is kept for the period
-   * {@code rejoinRetention}. The time is stored in the metadata group because the driver often
-   * moves to another node when a data centre comes back.
+   * {@code rejoinRetention}, to delay giving it leaderships. The time is stored in the metadata
+   * group because the driver often moves to another node when a data centre comes back.
    */
   private static void markAlive(HealthMark.Builder mark, long wallMillis, HealthSettings settings) {
     if (mark.getSilentSinceMillis() != 0) {
@@ -231,8 +232,8 @@ final class HealthTracker {
 
   /**
    * Returns the node's priority for being degraded, where lower is more urgent. A node that no
-   * balancer can reach comes first, and a node that is merely waiting out its recovery period comes
-   * last.
+   * balancer can reach comes first, and a degraded node that scores well again, but not yet for
+   * long enough, comes last.
    */
   private int urgency(int node, HealthSettings settings) {
     Score score = scores.of(node);

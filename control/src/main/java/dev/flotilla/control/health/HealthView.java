@@ -30,7 +30,8 @@ public record HealthView(SortedMap<Integer, NodeHealth> nodes) {
   /**
    * Computes a view from a single status poll and the health marks (the stored records of suspect,
    * dead and degraded nodes). This method serves processes that do not run the failure detector
-   * themselves.
+   * themselves. {@link Scores} rates each node against the others, and reports one that did not
+   * respond as "silent".
    */
   public static HealthView fromPoll(ClusterState state, NodeReports reports) {
     return fromPoll(state.addresses().keySet(), state.healthMarks(), reports);

@@ -10,7 +10,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Sends heartbeats to one node, and measures their latency and loss. Only one heartbeat is in
  * flight at a time, so that no later packet triggers a fast retransmit. A lost packet therefore
- * shows up as a TCP retransmission timeout of 200 ms or more.
+ * shows up as a TCP retransmission timeout of 200 ms or more. A heartbeat is late if its round trip
+ * exceeds the baseline ({@code fastestNanos}) by a fifth of the heartbeat interval, and lost if it
+ * was also retransmitted.
  */
 final class HeartbeatLink {
   // Indexes into the totals array.
@@ -103,7 +105,8 @@ final class HeartbeatLink {
   /**
    * Raises the baseline round trip of a long-distance link whose heartbeats have been late for a
    * whole window. A route between data centres may become permanently slower, and the baseline must
-   * adapt before a node is marked as degraded. Within a data centre, a lasting delay is a fault.
+   * adapt before the late heartbeats get a node classified as unhealthy. Within a data centre, a
+   * lasting delay is a fault.
    */
   private void adaptBaseline(long nowNanos, long roundTrip, boolean isLate) {
     if (fastestLateNanos == Long.MAX_VALUE) {

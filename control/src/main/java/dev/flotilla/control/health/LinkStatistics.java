@@ -15,7 +15,9 @@ import java.util.function.ToIntFunction;
 
 /**
  * The heartbeat statistics of each node's network links, combined from the reports of both ends in
- * one poll.
+ * one poll of all nodes. Nodes receive heartbeats from other nodes and from balancers. A node's
+ * report includes a {@link BalancerReport} from each balancer that reaches it, which lists the
+ * nodes that this balancer cannot reach. A silent link has had no recent response.
  */
 final class LinkStatistics {
   /** The minimum number of heartbeats for a link's statistics to be significant. */

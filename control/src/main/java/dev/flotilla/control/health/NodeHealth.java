@@ -37,7 +37,10 @@ public record NodeHealth(Liveness liveness, Score score, HealthMark storedHealth
     return storedHealth.getDegradedSinceMillis() != 0;
   }
 
-  /** Returns whether the node is degraded and scores well again, but not yet for long enough. */
+  /**
+   * Returns whether the node is degraded and scores well again, but not yet for long enough to lose
+   * that status. A middling score is neither good nor bad.
+   */
   public boolean isRecovering() {
     return isDegraded() && score.isGood();
   }

@@ -7,7 +7,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how long the health monitor has seen one node as unreachable, unhealthy or healthy. These
- * durations decide when the node is declared dead, degraded or recovered.
+ * durations decide when the node is declared dead, degraded (persistently slow, so that it should
+ * lead no group) or recovered. The monitor polls each node's status and rates it with a {@link
+ * Score}, which is bad (unhealthy), good (healthy) or in between.
  */
 final class NodeHistory {
   private final PhiAccrual detector;

@@ -15,8 +15,8 @@ public record Score(int value, Symptom symptom, String reason) {
       new Score(0, Symptom.SYMPTOM_SILENT, "it does not answer");
 
   /**
-   * Returns whether the score is low enough that the node is marked as degraded if the score
-   * persists.
+   * Returns whether the score is low enough that the node is marked as degraded (unfit to lead a
+   * group) if the score persists.
    */
   public boolean isBad() {
     return value < 50;

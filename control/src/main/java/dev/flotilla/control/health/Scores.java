@@ -19,7 +19,8 @@ import java.util.function.Function;
 import java.util.function.ToDoubleFunction;
 
 /**
- * Computes the health scores of all nodes by outlier detection on the reports of one poll.
+ * Computes the health scores of all nodes by outlier detection on the status reports from one poll
+ * of all nodes.
  *
  * <p>Each metric has a limit, which is the larger of a fixed floor and a multiple of the other
  * nodes' median. A node is therefore not penalized for a problem that all nodes share, nor for

@@ -13,8 +13,7 @@
  *   <li>The driver polls each node's status twice per second ({@link
  *       dev.flotilla.control.health.HealthMonitor}), and derives the states that depend on history:
  *       suspect, dead and degraded. These states are stored in the metadata group before anything
- *       acts on them, because the first action against an unhealthy node may move the driver itself
- *       off that node.
+ *       acts on them, because moving leaderships off an unhealthy node may move the driver too.
  * </ol>
  *
  * <h2>Symptoms</h2>

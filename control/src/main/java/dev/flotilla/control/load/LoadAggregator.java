@@ -17,8 +17,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Aggregates the load statistics, slow log entries and limit violations that the balancers post to
- * one node. The aggregator is passive and runs no background work. Thread-safe.
+ * Aggregates the load statistics, slow log entries and refusals (Redis commands rejected for
+ * exceeding a limit) that the balancers post to one node. The aggregator is passive and runs no
+ * background work. Thread-safe.
  */
 public final class LoadAggregator {
   static final int MAX_BALANCERS = 256;
@@ -67,8 +68,8 @@ public final class LoadAggregator {
     // The incarnation is a random id of one run of the balancer.
     boolean sameProcess = before != null && before.post.getIncarnation() == post.getIncarnation();
     long newestSlowId = before != null && sameProcess ? before.newestSlowId : 0;
-    // Each reset of the slow log starts a new generation. Entries of earlier generations are
-    // dropped.
+    // Each reset of the slow log increments the generation number in its settings. Entries that are
+    // posted with an earlier generation are dropped.
     boolean isCurrent = slowLog.applySettings(post.getSettings());
     // The post carries the slow log entries after the id slowAfter. They follow the stored ones
     // without a gap, unless this node has restarted since its last reply.

@@ -114,7 +114,9 @@ public final class LoadTable {
     return kinds.computeIfAbsent(kind, _ -> new HashMap<>());
   }
 
-  /** Returns the totals over all operations. */
+  /**
+   * Returns the totals over all operations. Each operation counts in exactly one protocol's row.
+   */
   public Sums total() {
     Sums total = new Sums();
     rows(LoadKind.LOAD_KIND_PROTOCOL).values().forEach(sums -> total.add(sums, 1));
@@ -216,7 +218,10 @@ public final class LoadTable {
     return toProto(kinds.keySet().toArray(LoadKind[]::new));
   }
 
-  /** Returns at most one hot slot per group. The table's counters must be rates per second. */
+  /**
+   * Returns at most one hot slot (one with a large share of its group's requests) per group. The
+   * table's counters must be rates per second.
+   */
   public List<HotSlotReport> hotSlots() {
     Map<Integer, HotSlotReport> byGroup = new TreeMap<>();
     for (var slot : busiest(LoadKind.LOAD_KIND_SLOT, Measure.CALLS, Slots.COUNT)) {

@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * @param kept the number of entries in the log, which may exceed the number returned
  * @param causes all logged entries grouped by cause, in descending order of total time
  * @param entries the entries, newest first
+ * @param sources the balancers that the report covers, and those that are missing
  */
 public record SlowReport(
     long slowerThanMicros,
@@ -22,7 +23,8 @@ public record SlowReport(
     LoadSources sources) {
 
   /**
-   * A summary of the entries that spent most of their time in the same phase.
+   * A summary of the entries that spent most of their time in the same phase, such as committing or
+   * waiting for a leader.
    *
    * @param micros the total duration of those entries
    */

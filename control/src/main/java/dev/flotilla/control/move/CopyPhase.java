@@ -48,8 +48,8 @@ final class CopyPhase {
   private static final int SLACK_PAGES = 16;
 
   /**
-   * The round trips during a freeze. The freeze command, the last export and its import each need
-   * one to a leader and one from the leader to a majority.
+   * The number of network round trips during a freeze. The freeze command, the last export and its
+   * import each need one to a leader and one from the leader to a majority.
    */
   private static final int SEAL_ROUND_TRIPS = 6;
 
@@ -242,7 +242,7 @@ final class CopyPhase {
 
   /**
    * Sends a page to the target. The last page is resent until the target's clock has reached the
-   * seal's timestamp, or the freeze has timed out.
+   * source's time in the seal (so that no expired key reappears), or the freeze has timed out.
    */
   private CompletableFuture<MoveResult> send(Page page) {
     ImportPage.Builder step =

@@ -30,14 +30,14 @@ final class DecidedMove {
   private static final long MAX_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   /**
-   * How long a step must keep failing before the error is stored in the move's record. This is also
-   * the minimum interval between such updates.
+   * How long a step must keep failing before the error is stored in the move's record in the
+   * metadata group. This is also the minimum interval between such updates.
    */
   private static final long REPORT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   /**
-   * The delay before the digests are compared again after a mismatch. A later leader of the source
-   * group may hold the matching records.
+   * The delay before the digests of the source's records and of the target's copy are compared
+   * again after a mismatch. A later leader of the source group may hold the matching records.
    */
   private static final long REVERIFY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -73,7 +73,8 @@ final class DecidedMove {
     }
     // Activate makes the target serve the slots, and Release makes the source give them up, as of
     // the new epoch (slot table version). The source then checks its data against the digest of the
-    // copied records, unless that digest was lost with the metadata group's data.
+    // copied records, unless that digest is unknown because the move's record was rebuilt after the
+    // metadata group lost its data.
     Activate.Builder activate = Activate.newBuilder().setEpoch(move.getEpoch()).setSource(source);
     return CompletableFuture.allOf(
             sendUntilApplied(target, newCommand().setActivate(activate)).thenRun(onSlotsAvailable),
@@ -106,6 +107,7 @@ final class DecidedMove {
             }));
   }
 
+  /** Returns whether the group is already past this step or this move. */
   private static boolean isAlreadyDone(MoveResult result) {
     return result.getStatus() == MoveStatus.MOVE_STATUS_PAST;
   }

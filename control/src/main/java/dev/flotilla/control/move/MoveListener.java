@@ -16,8 +16,8 @@ public interface MoveListener {
   default void onThrottled(long nanos) {}
 
   /**
-   * Called when either group serves the slots again, with the time for which the handover blocked
-   * their requests.
+   * Called when the source or target group serves the slots again, with the time for which their
+   * requests were blocked to copy the last changes.
    */
   default void onPauseEnded(long nanos) {}
 }

@@ -11,13 +11,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Prepares a move (slot migration). The preparation checks the clock skew between the two groups,
- * surveys (measures) the candidate slots, and keeps as many as fit the size limit.
+ * Prepares a move (slot migration). The preparation checks the clock skew between the source and
+ * target groups, surveys (measures) the candidate slots, and keeps as many as fit the size limit.
  */
 final class MovePreparation {
   /**
    * The maximum clock skew. Depending on its direction, skew makes keys expire early at the target,
-   * or delays the handover until the target's clock catches up.
+   * or delays the handover of the slots until the target's clock catches up.
    */
   private static final long MAX_SKEW_MILLIS = 200;
 
@@ -90,6 +90,9 @@ final class MovePreparation {
             });
   }
 
+  /**
+   * Reads a group's wall clock with a survey of no slots. The move has no id yet, so 0 is passed.
+   */
   private CompletableFuture<Long> clockOf(int group) {
     return calls
         .measureSlots(group, 0, List.of(), ByteString.EMPTY)

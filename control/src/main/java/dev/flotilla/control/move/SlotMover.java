@@ -122,6 +122,7 @@ public final class SlotMover {
 
   private void plan() {
     ClusterState state = records.state();
+    // Moves need the feature level (the cluster-wide format version) of release 0.2.
     if (state.featureLevel() < Levels.V0_2 || !state.slotMigrationEnabled()) {
       return;
     }

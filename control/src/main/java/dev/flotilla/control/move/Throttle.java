@@ -41,6 +41,7 @@ final class Throttle {
     this.budget = new BackgroundBudget(timers::nanoTime);
   }
 
+  /** Sets the percentage of the time that moves get even under the highest client load. */
   void setFloorPercent(int percent) {
     budget.setFloorPercent(Math.max(percent, settings.minTimePercent()));
   }

@@ -88,7 +88,10 @@ public final class ClusterOperations {
     return change(options, (state, _) -> new NodeChanges(state).resume(name));
   }
 
-  /** Returns the planner's running and waiting steps, and its settings. */
+  /**
+   * Returns the planner's running and waiting steps (such as relocating a replica), and its
+   * settings.
+   */
   public CompletableFuture<PlacementReport> placement() {
     return store
         .read()

@@ -58,7 +58,8 @@ final class GroupChanges {
     this.reports = reports;
     this.options = options;
     this.nowMillis = nowMillis;
-    // If two operators each remove one of the last two groups, only one of them may succeed.
+    // Commit only if no group or node record is written concurrently. Otherwise two operators could
+    // each remove one of the last two groups.
     this.change =
         new StateChange(state)
             .requireNoWrites(StateKeys.GROUP_SPECS)
@@ -102,6 +103,7 @@ final class GroupChanges {
             // Pinning keeps rebalancing from moving replicas off the nodes that the operator chose.
             .setPinned(!request.nodes().isEmpty() && state.featureLevel() >= Levels.V0_3)
             .setState(GroupState.GROUP_STATE_FOUNDING);
+    // The spec is the group's desired state, and the layout lists its current members for routing.
     Members.Builder members = Members.newBuilder();
     for (NodeSpec node : nodes) {
       spec.addFounders(
@@ -220,6 +222,7 @@ final class GroupChanges {
 
   private PreparedChange prepare(String summary, List<String> nodes) {
     ClusterState after = change.result();
+    // The eventual slots are the ring's assignment once all new groups have bootstrapped.
     PendingSlots transfers = PendingSlots.between(state.slots(), after.eventualSlots(), reports);
     if (!change.isEmpty() && transfers.slots() > 0) {
       checkLeaders(transfers);

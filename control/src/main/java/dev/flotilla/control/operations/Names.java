@@ -35,6 +35,9 @@ final class Names {
     return node == null ? "n" + id : node.getName();
   }
 
+  /**
+   * Returns a group's name from its desired state (spec), or else from its routing record (layout).
+   */
   static String ofGroup(ClusterState state, int id) {
     GroupSpec spec = state.groupSpecs().get(id);
     GroupLayout group = state.groups().get(id);

@@ -69,7 +69,8 @@ final class NodeChanges {
     record
         .setAddress(node.getAddress())
         .setHttpAddress(node.getHttpAddress())
-        // The set is the pool of nodes within which replicas are moved.
+        // A node's "set" names its configured pool of nodes; automatic replica moves stay within a
+        // pool.
         .setSet(node.getSet())
         .setIncarnation(node.getIncarnation());
     if (!node.getZone().isEmpty()) {

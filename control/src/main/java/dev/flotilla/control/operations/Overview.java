@@ -144,6 +144,10 @@ public record Overview(
     return nodes.stream().filter(node -> node.groups().isEmpty()).map(Node::name).toList();
   }
 
+  /**
+   * Describes a group from its routing record (layout), its desired state (spec) and its replicas'
+   * reports.
+   */
   private static Group group(ClusterState state, NodeReports reports, GroupLayout group) {
     int id = group.getId();
     GroupSpec spec = state.groupSpecs().get(id);

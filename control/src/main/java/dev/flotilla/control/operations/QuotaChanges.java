@@ -56,9 +56,10 @@ final class QuotaChanges {
           "The cluster can still go back to 0.5, which would evict keys without a TTL too. Once all"
               + " processes are upgraded, run flotilla upgrade finalize.");
     }
-    // Replacing a quota keeps its retired counters (those inherited from removed groups). Release
-    // 0.6 counts exact sizes, which include all Redis stream entries. Any extra bytes that were
-    // granted when the quota switched to exact sizes are dropped.
+    // Replacing a quota keeps its retired counters (those inherited from removed groups). From
+    // release 0.6 on, usage is measured in exact sizes, which include all Redis stream entries. An
+    // upgrade recounts an older quota that way and raises its limit by the difference; replacing
+    // the quota drops that allowance.
     Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
     Quota stored =
         quota.toBuilder()

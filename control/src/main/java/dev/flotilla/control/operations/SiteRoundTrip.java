@@ -19,7 +19,10 @@ import java.util.stream.Stream;
  */
 public record SiteRoundTrip(String from, String to, double millis) {
 
-  /** Returns the round-trip time for each pair of zones that has a working heartbeat link. */
+  /**
+   * Returns the round-trip time for each pair of zones, ignoring silent links (those whose latest
+   * heartbeats were not answered).
+   */
   static List<SiteRoundTrip> of(ClusterState state, NodeReports reports) {
     SortedMap<String, SortedMap<String, Integer>> micros = new TreeMap<>();
     reports

@@ -126,6 +126,7 @@ final class DataSizeBalance {
                 group.name,
                 Math.round(100 * Math.abs(excess(group)) / fairBytes(group)),
                 excess(group) < 0 ? "fewer" : "more");
+    // Urgent steps move replicas off dead or draining nodes, and take precedence.
     Optional<String> blockReason =
         limits
             .checkNonUrgentStepsAllowed()
@@ -165,7 +166,8 @@ final class DataSizeBalance {
   }
 
   /**
-   * Checks the disks of the groups that would receive data. A growing group receives from all
+   * Checks that the nodes that would receive data keep a minimum of free bytes (the margin), and
+   * stay within a maximum percentage of disk usage (the limit). A growing group receives from all
    * others, and a shrinking group sends to all others.
    */
   private Optional<String> checkDisks(DraftGroup changed) {

@@ -93,7 +93,8 @@ final class Draft {
         .forEach((id, address) -> {
           NodeSpec spec = state.nodes().get(id);
           if (spec == null) {
-            // The member has not run since the upgrade that introduced node registration.
+            // Nodes register a spec at startup, but this one has not started since its upgrade from
+            // a release that did not.
             spec =
                 NodeSpec.newBuilder()
                     .setId(id)

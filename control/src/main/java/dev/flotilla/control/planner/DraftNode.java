@@ -27,6 +27,7 @@ final class DraftNode {
   /** A number that identifies the node's zone, or 0 if the node has no zone. */
   final int zone;
 
+  /** A number that is equal for nodes whose addresses have the same host. */
   final int machine;
 
   /**
@@ -44,6 +45,10 @@ final class DraftNode {
   /** The number of replicas after the running and starting steps, ignoring waiting steps. */
   int replicaCount;
 
+  /**
+   * The total size of the replicas that steps move to the node, which disk checks count as already
+   * used.
+   */
   long incomingBytes;
 
   /** Whether a rolling restart is currently restarting the node. */

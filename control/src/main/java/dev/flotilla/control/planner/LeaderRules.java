@@ -48,8 +48,8 @@ final class LeaderRules {
   void moveOffDegradedOrPaused() {
     for (DraftNode node : draft.nodes()) {
       if (node.health.isDegraded() || node.spec.getPaused()) {
-        // The metadata group goes last, because its transfer stops the control loop that executes
-        // this plan.
+        // The metadata group goes last, because its leader runs the control loop that executes this
+        // plan.
         for (DraftGroup group : List.copyOf(node.ledGroups).reversed()) {
           if (!group.movesLeader) {
             moveOffDegradedOrPaused(group, node);
@@ -69,8 +69,9 @@ final class LeaderRules {
             .filter(node -> SafetyLimits.canLead(group, node))
             .min(bestLeaderFirst(group));
     if (target.isPresent()) {
-      // A transfer to a more preferred site may start even while many nodes are unreachable. If it
-      // were blocked here, moveToPreferredSite could not plan it either.
+      // A transfer to a more preferred site (lower rank) skips the check for many unreachable
+      // nodes, which checkAutomaticStepsAllowed adds. If it were blocked here, moveToPreferredSite
+      // could not plan it either.
       Optional<String> blockReason =
           target.get().siteRank < from.siteRank
               ? limits.checkPlacementEnabled()
@@ -124,8 +125,8 @@ final class LeaderRules {
     Optional<String> notReadyReason =
         limits.checkReadyToLead(group, to).or(() -> limits.checkPauseAfterTransfer(group, to));
     if (notReadyReason.isPresent()) {
-      // Do not count the transfer as done, or the site that leads in the meantime could not be
-      // balanced.
+      // Unlike add, addBlocked does not count the transfer as done, so the site that leads in the
+      // meantime can still be balanced.
       draft.addBlocked(PlacementRule.PREFER, group, from, reason, notReadyReason.get());
       return false;
     }

@@ -8,7 +8,10 @@ import java.util.stream.Stream;
  * persisted and are used as metric labels.
  */
 public enum PlacementRule {
-  /** Transfers leadership away from a degraded or paused node. */
+  /**
+   * Transfers leadership away from a node that is degraded (persistently slow) or paused for
+   * maintenance.
+   */
   EVACUATE,
   /**
    * Transfers leadership to a site (data centre) that is listed earlier in the {@code sites}

@@ -203,8 +203,9 @@ public final class PlacementSettings {
   }
 
   /**
-   * Returns the health settings with the delays that are configured here. With multiple data
-   * centres, the time at which a node became reachable again is retained for {@link #minUptime}.
+   * Returns the failure detector's settings with the delays after which a node counts as degraded
+   * (persistently slow), recovered or dead. With multiple data centres, the time at which a node
+   * became reachable again is retained for {@link #minUptime}.
    */
   public HealthSettings applyTo(HealthSettings health) {
     return health
@@ -250,7 +251,10 @@ public final class PlacementSettings {
     return duration(Key.TARGET_TIMEOUT);
   }
 
-  /** Returns the maximum number of concurrent replica moves that are not urgent. */
+  /**
+   * Returns the maximum number of concurrent replica moves, not counting moves off nodes that are
+   * dead or being removed.
+   */
   int maxMoves() {
     return Integer.parseInt(value(Key.MAX_MOVES));
   }

@@ -4,13 +4,15 @@ import java.util.List;
 import java.util.SortedSet;
 
 /**
- * The replica and leader placement steps that the {@link Planner} has computed.
+ * The replica moves, leadership transfers and other placement steps that the {@link Planner} has
+ * computed.
  *
  * @param running the steps that the metadata group records as in progress
- * @param steps the steps that start now or are waiting, most urgent first. Steps that only
- *     rebalance are limited to the next few hundred
- * @param drained the draining nodes that have no replica left and can be removed
- * @param uneven the groups whose data size per unit of weight is far from the mean
+ * @param steps the steps that start now or wait for a safety check to pass, most urgent first.
+ *     Steps that only rebalance are limited to the next few hundred
+ * @param drained the nodes that are being removed and have no replica left
+ * @param uneven the groups whose data size, relative to their configured weight, is far from the
+ *     mean
  */
 public record Plan(
     List<PlanStep> running,

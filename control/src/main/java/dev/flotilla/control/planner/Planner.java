@@ -27,6 +27,7 @@ public final class Planner {
       ClusterState state, NodeReports reports, HealthView health, long nowMillis) {
     PlacementSettings settings = PlacementSettings.of(state.placement());
     Draft draft = new Draft(state, reports, health);
+    // The node that a rolling restart is currently restarting, or 0 if there is none.
     int restarting = state.restart(nowMillis).map(Restart::getNode).orElse(0);
     draft.nodes().forEach(node -> node.restarting = node.id == restarting);
     SortedSet<Integer> drained = drainedNodes(draft);

@@ -15,7 +15,8 @@ import java.util.Optional;
  * transfer. Each {@code check} method returns the reason why the step must wait, or empty if it may
  * start. The checks read a {@link Draft}, a model of the cluster in which planned steps count as
  * done. Some apply only if the cluster is configured with sites (data centres in order of
- * preference).
+ * preference). A step is urgent if it moves work off a node that is failing, paused for maintenance
+ * or being removed.
  */
 final class SafetyLimits {
   /** The disk space that must remain free, even for a step that an operator requested. */
@@ -72,8 +73,8 @@ final class SafetyLimits {
   }
 
   /**
-   * Returns why automatic placement is disabled. This blocks even the steps that are meant to run
-   * while a whole site is unreachable.
+   * Returns why automatic placement is disabled. Unlike {@link #checkAutomaticStepsAllowed}, this
+   * ignores unreachable nodes, for steps that must run while a whole site is down.
    */
   Optional<String> checkPlacementEnabled() {
     return disabledReason;
@@ -199,8 +200,8 @@ final class SafetyLimits {
   }
 
   /**
-   * Returns whether balancing must assign nothing to the node, which applies even before it is
-   * marked as degraded.
+   * Returns whether balancing must assign nothing to the node. This applies even before its
+   * symptoms have lasted long enough for it to be marked as degraded.
    */
   static boolean isUnhealthy(DraftNode node) {
     return !node.health.isHealthy();
@@ -277,6 +278,8 @@ final class SafetyLimits {
    * because its link may fail again.
    */
   Optional<String> checkNodeStable(DraftNode node) {
+    // The stored health says since when the node has been unreachable (silent) or reachable again
+    // (back).
     HealthMark storedHealth = node.health.storedHealth();
     long remainingMillis = 0;
     if (draft.sites.isEnabled() && storedHealth.getSilentSinceMillis() != 0) {
@@ -463,8 +466,8 @@ final class SafetyLimits {
   }
 
   /**
-   * Checks that the group's data size has been unbalanced for a whole cooldown, because sizes
-   * fluctuate.
+   * Checks that the group's data size has been far from its fair share for a whole cooldown,
+   * because sizes fluctuate.
    */
   Optional<String> checkImbalancePersists(DraftGroup group) {
     long sinceMillis = group.spec.getUnevenSinceMillis();

@@ -63,6 +63,10 @@ public final class SiteRule {
     return index < 0 ? sites.size() : index;
   }
 
+  /**
+   * Returns whether the node is in a listed site, or the rule is disabled. A {@link DraftNode} is a
+   * node as modelled while replica moves are planned.
+   */
   boolean isInAllowedSite(DraftNode node) {
     return !isEnabled() || node.siteRank < sites.size();
   }

@@ -11,7 +11,9 @@ import java.util.stream.Stream;
 /**
  * Plans the replica moves that repair (replace replicas on dead nodes), drain (empty nodes that are
  * being removed) and spread (separate voters that share a zone or machine). Moves are added to a
- * {@link Draft}, a model of the cluster in which planned steps count as done.
+ * {@link Draft}, a model of the cluster in which planned steps count as done, except for those
+ * recorded with {@code addBlocked}. If zones are declared as sites (data centres), no move may give
+ * a site a majority of a group's voters.
  */
 final class VoterRules {
   private final Draft draft;

@@ -102,8 +102,9 @@ public final class QuotaEnforcer {
   }
 
   /**
-   * Adds a drained group's counters to the quotas' retired counters, in the change that removes the
-   * group, so that the totals of evicted keys and refused writes do not fall.
+   * Preserves a group's counts of evicted keys and refused writes, so that the totals do not fall
+   * when the group is removed. The counts are added to each quota's {@code retired} fields as part
+   * of {@code removal}.
    */
   public void keepCountersOfRemovedGroup(ClusterState baseState, int group, StateChange removal) {
     QuotaList.Builder next = QuotaList.newBuilder();
@@ -188,7 +189,9 @@ public final class QuotaEnforcer {
     boolean isFull = unevictable >= limit || (sum / 2 > limit && isFallingBehind(prefix, reports));
     return rule.toBuilder()
         .setFullMillis(isFull ? FULL_TTL_MILLIS : 0)
-        // At 1.5 times the limit, a transaction may not add bytes even if it also removes a key.
+        // At 1.5 times the limit a quota is overfull: unlike a merely full one, it rejects a
+        // transaction that adds bytes even if it also removes a key. This needs release 0.6's
+        // feature level (the cluster-wide format version).
         .setOverfull(baseState.featureLevel() >= Levels.V0_6 && unevictable - limit >= limit / 2)
         .build();
   }
@@ -259,7 +262,8 @@ public final class QuotaEnforcer {
       long sum,
       Map<Integer, QuotaUsageCollector.Answer> reports) {
     ByteString prefix = rule.getPrefix();
-    // The measure is the way of counting bytes: legacy, exact, or only the keys with a TTL.
+    // The measure is the way of counting bytes: as release 0.5 did, exactly, or only for volatile
+    // keys (those with a TTL).
     QuotaMeasure measure = QuotaRules.evictableMeasure(rule);
     long goal = capacity - Math.max(0, capacity - allowance) / 10;
     if (sum <= goal) {

@@ -32,6 +32,10 @@ final class QuotaRecount {
 
   private QuotaRecount() {}
 
+  /**
+   * Returns whether the quota still uses the old count although the feature level (the cluster-wide
+   * version that enables new formats) allows the exact one.
+   */
   static boolean isDue(ClusterState state, Quota quota) {
     return state.featureLevel() >= Levels.V0_6 && !quota.getExactSizes();
   }

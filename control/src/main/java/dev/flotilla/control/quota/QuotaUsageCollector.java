@@ -230,8 +230,9 @@ public final class QuotaUsageCollector {
   /**
    * Sums the reports for one quota.
    *
-   * @param recounts whether the groups are recounting the quota after an upgrade, to switch it to
-   *     exact sizes. The allowance is the amount by which such a recount has raised the limit
+   * @param recounts whether the groups are recounting the quota after an upgrade from release 0.5,
+   *     which missed some bytes, to switch it to exact sizes. A quota's allowance is the amount by
+   *     which such a recount has raised its limit
    */
   private QuotaStatus status(
       Quota quota,

@@ -15,11 +15,12 @@
  *       not changed since ({@code GroupEviction}).
  * </ol>
  *
- * <p>The enforcer persists only the counters of removed groups and the result of recounting sizes
- * after an upgrade ({@code QuotaRecount}). A goal is the number of bytes to keep, so a duplicated
- * step evicts nothing extra. Enforcement fails open: the full state expires after ten seconds
- * unless it is renewed, so writes continue without an enforcer. A group that is unresponsive or
- * still counting can only make the sum too low, once its last report is ten seconds old.
+ * <p>The enforcer persists only how many keys and writes removed groups had evicted and rejected,
+ * and the result of recounting usage after an upgrade that changes how sizes are measured ({@code
+ * QuotaRecount}). A goal is the number of bytes to keep, so a duplicated step evicts nothing extra.
+ * Enforcement fails open: the full state expires after ten seconds unless it is renewed, so writes
+ * continue without an enforcer. A group that is unresponsive or still counting its existing keys
+ * can only make the sum too low, once its last report is ten seconds old.
  */
 @NullMarked
 package dev.flotilla.control.quota;

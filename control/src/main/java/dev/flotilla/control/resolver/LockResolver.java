@@ -52,8 +52,8 @@ public final class LockResolver implements AutoCloseable {
   static final long ABANDONED_AFTER_MILLIS = 2_000;
 
   /**
-   * The number of network round trips added to that age, because a coordinator needs longer if the
-   * nodes are far apart.
+   * The number of network round trips added to {@link #ABANDONED_AFTER_MILLIS}, because a
+   * coordinator needs longer if the nodes are far apart.
    */
   private static final int COORDINATOR_ROUND_TRIPS = 6;
 
@@ -227,8 +227,9 @@ public final class LockResolver implements AutoCloseable {
   }
 
   /**
-   * Returns the held locks, each with the lock number (the slot's revision at prepare) that the
-   * decision lists for its slot. An unlisted slot gets 0, which rolls its lock back.
+   * Returns the held locks, each with the lock number that the commit decision lists for its slot.
+   * That number (the slot's revision counter at prepare) identifies the lock to commit. An unlisted
+   * slot gets 0, which rolls its lock back.
    */
   private static List<SlotLock> applyDecision(List<SlotLock> held, List<SlotLock> decided) {
     Map<Integer, Long> numbers = new HashMap<>();

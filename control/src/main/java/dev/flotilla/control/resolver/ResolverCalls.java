@@ -109,8 +109,8 @@ final class ResolverCalls {
                 .addAllLocks(locks.subList((int) result.get().getNumber(), locks.size()));
             send(group, command, callback);
           } else {
-            // The abort was refused, because the transaction is written in many steps and its
-            // coordinator's lease is still valid.
+            // The command was an Abort, and was refused: the coordinator of a large transaction
+            // holds a lease, during which the transaction does not count as abandoned.
             callback.accept(Optional.empty());
           }
         });

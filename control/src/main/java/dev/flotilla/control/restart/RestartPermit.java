@@ -76,6 +76,9 @@ public final class RestartPermit {
   /**
    * Returns the reasons why the node must not stop now, or an empty list if it may. The permit is
    * not acquired.
+   *
+   * @param allowDowntime whether a group that is too small to spare a voter may be unavailable
+   *     during the restart
    */
   public List<String> check(int node, boolean allowDowntime) {
     ClusterState state = store.read().join();
@@ -116,6 +119,7 @@ public final class RestartPermit {
             .setPid(process.getPid())
             .setUptimeMillis(process.getUptimeMillis())
             .build();
+    // Fail if a group's desired state, such as a planned replica move, has changed since the check.
     StateChange change = new StateChange(state).requireNoWrites(StateKeys.GROUP_SPECS);
     return store.commit(change.put(StateKeys.RESTART_PERMIT, restart)).join().isPresent()
         ? new Answer(Optional.of(restart), List.of())

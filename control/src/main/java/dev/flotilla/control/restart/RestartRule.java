@@ -16,7 +16,9 @@ import java.util.stream.Collectors;
 
 /**
  * The safety checks of a rolling restart: whether a node may stop now, and whether it has caught up
- * after restarting. The checks perform no I/O.
+ * after restarting. The checks perform no I/O. They use the nodes' reported status ({@code view})
+ * and each group's desired state ({@link GroupSpec}), which may include the move of a replica to
+ * another node.
  */
 public record RestartRule(ClusterView view) {
   /**

@@ -23,7 +23,10 @@ public interface ClusterSource extends AutoCloseable {
    */
   ClusterLayout layout() throws SourceException;
 
-  /** Reads the cluster's record of backups and the metadata group's time, linearizably. */
+  /**
+   * Linearizably reads each target's lease and progress from the metadata group, together with the
+   * time on that group's replicated wall clock.
+   */
   RecordReply readBackupRecord() throws SourceException;
 
   /**

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The lease to write to a backup target (storage location), stored in the metadata group and
  * renewed over gRPC. The lease's validity is measured from when a renewal was sent, not from when
- * its reply arrived (H4 in docs/internals/hazards.md).
+ * its reply arrived (hazard H4 in docs/internals/hazards.md).
  */
 final class GrpcWriterLease implements WriterLease {
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
@@ -56,7 +56,8 @@ final class GrpcWriterLease implements WriterLease {
     long sentNanos = System.nanoTime();
     try {
       RecordReply reply = updater.send(request.build(), retryTimeout);
-      // The metadata group's clock may run up to one eighth faster than real time.
+      // The lease expires by the metadata group's replicated wall clock, which may run up to one
+      // eighth faster than real time.
       validUntilNanos.accumulateAndGet(sentNanos + ttl.toNanos() * 7 / 8, Math::max);
       return reply;
     } catch (SourceException e) {

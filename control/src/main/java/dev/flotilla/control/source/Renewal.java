@@ -5,8 +5,8 @@ import dev.flotilla.proto.task.Tasks;
 import java.time.Duration;
 
 /**
- * Periodically renews a backup's lease or checkpoint on a separate thread, so that renewals
- * continue while the owner is blocked.
+ * Periodically renews a backup's lease on its storage location, or its pin on a node's checkpoint.
+ * A separate thread is used, so that renewals continue while the owner is blocked.
  */
 final class Renewal implements AutoCloseable {
   interface Action {

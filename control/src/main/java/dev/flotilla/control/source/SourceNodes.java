@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Manages a backup client's connections to the nodes, and polls the nodes to discover the cluster's
- * members and the locations of their replicas. Thread-safe.
+ * members and the locations of their replicas. Each node returns its status and its copy of the
+ * layout (the cluster's groups, members and slots). Thread-safe.
  */
 final class SourceNodes implements AutoCloseable {
   private static final Duration POLL_TIMEOUT = Duration.ofSeconds(3);

@@ -231,7 +231,7 @@ public final class ClusterState {
     return restart().filter(restart -> nowMillis < restart.getExpiresAtMillis());
   }
 
-  /** Returns the existing groups with their members, by id. */
+  /** Returns the existing groups with their current members, by id. */
   public SortedMap<Integer, GroupLayout> groups() {
     return groups;
   }
@@ -331,7 +331,10 @@ public final class ClusterState {
     return cached;
   }
 
-  /** Returns what {@link #desiredSlots} will be once the bootstrapping groups are active. */
+  /**
+   * Returns what {@link #desiredSlots} will be once the bootstrapping ({@code FOUNDING}) groups are
+   * active.
+   */
   public SlotTable eventualSlots() {
     Predicate<GroupSpec> bootstrapping = spec -> spec.getState() == GroupState.GROUP_STATE_FOUNDING;
     return groupSpecs.values().stream().noneMatch(bootstrapping)
@@ -346,7 +349,8 @@ public final class ClusterState {
 
   /**
    * Returns the groups on the ring, which fully determine {@link #desiredSlots}. A group's share,
-   * if set, overrides the number of points (virtual nodes) that its weight would give it.
+   * which automatic rebalancing may set, overrides the number of points (virtual nodes) that its
+   * weight would give it.
    */
   public List<RingGroup> ringGroups() {
     return ringGroups(spec -> spec.getState() == GroupState.GROUP_STATE_ACTIVE);

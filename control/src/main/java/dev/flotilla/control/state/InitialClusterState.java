@@ -23,7 +23,8 @@ import java.util.TreeMap;
 
 /**
  * The initial cluster state, which is derived from the configuration file and written to the
- * metadata group at bootstrap.
+ * metadata group at bootstrap. Each group gets a {@link GroupLayout} (its current members) and a
+ * {@link GroupSpec} (its desired state).
  *
  * @param layout the groups, their members and the slot assignment
  * @param ring the groups that store sharded keys, with their weights on the consistent-hash ring
@@ -79,8 +80,8 @@ public record InitialClusterState(
               + " with");
     }
     StateChange change = new StateChange(old);
-    // At level 2, an etcd-compatible group that was added to the file later runs without a metadata
-    // record. Add one, so that the group is kept.
+    // At level 2, an etcd-compatible ({@code MVCC}) group that was added to the configuration file
+    // later runs without a metadata record. Add one, so that the group is kept.
     SortedMap<Integer, GroupLayout> groups = new TreeMap<>(old.groups());
     for (GroupLayout group : layout.toProto().getGroupsList()) {
       if (groups.putIfAbsent(group.getId(), group) == null) {

@@ -48,10 +48,12 @@ public final class StateChange {
     return this;
   }
 
+  /** Writes a group's desired state. */
   public StateChange put(GroupSpec spec) {
     return put(StateKeys.GROUP_SPECS + spec.getId(), spec);
   }
 
+  /** Writes a group's current members. */
   public StateChange put(GroupLayout group) {
     return put(StateKeys.GROUPS + group.getId(), group);
   }
@@ -65,6 +67,7 @@ public final class StateChange {
     return put(StateKeys.SLOT_MOVES + move.getSource(), move);
   }
 
+  /** Writes the assignment of slots to groups. */
   public StateChange put(ClusterLayout table) {
     return put(StateKeys.SLOTS, table);
   }
@@ -78,6 +81,7 @@ public final class StateChange {
     return put(StateKeys.SETTINGS, settings);
   }
 
+  /** Writes the start time and statistics of the last change that required slots to migrate. */
   public StateChange put(Resharding resharding) {
     return put(StateKeys.RESHARDING, resharding);
   }

@@ -21,6 +21,7 @@ public final class StateKeys {
   /** The start time and statistics of the last change that required slots to migrate. */
   public static final String RESHARDING = PREFIX + "resharding";
 
+  /** The settings of automatic replica and leader placement. */
   public static final String PLACEMENT = PREFIX + "placement";
 
   /** The storage quotas. The key is written from feature level 6 on, and is never deleted. */
@@ -43,7 +44,8 @@ public final class StateKeys {
   /** The settings of the balancers' slow logs, from feature level 6 on. */
   public static final String SLOW_LOG = "slowlog";
 
-  // Each of these prefixes is followed by a group id or a node id.
+  // Each of these prefixes is followed by a group id or a node id. GROUPS has each group's current
+  // members.
   public static final String GROUPS = PREFIX + "groups/";
 
   /** The desired state of each group. */

@@ -64,6 +64,7 @@ public final class Finalization {
   /**
    * Makes one attempt.
    *
+   * @param report the nodes' status, the current feature level, and what prevents finalization
    * @param force whether to proceed even if balancers of an earlier release are connected
    * @return a future that fails if the metadata group is unavailable
    */

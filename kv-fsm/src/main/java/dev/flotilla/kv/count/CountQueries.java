@@ -44,7 +44,8 @@ public final class CountQueries {
           .build();
     }
     return result
-        // The frozen flag warns the caller that neither group counts the slots being handed over.
+        // The frozen flag warns the caller that a move is handing slots over, so that neither its
+        // source nor its destination counts them.
         .setFrozen(state.slotMigrations().hasSlotsInHandover())
         .setCount(count(query, nowMillis))
         .build();

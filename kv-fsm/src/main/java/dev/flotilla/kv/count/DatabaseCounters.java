@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A replica's key counters for the Redis databases. The counters are updated on every write and
- * stored in the state machine's header record. If they are missing, an incremental scan rebuilds
- * them. Keys of slots in a move (slot migration) are also counted separately, so that queries can
- * subtract them.
+ * stored in the state machine's header (the metadata record that every commit rewrites). If they
+ * are missing, an incremental scan rebuilds them. Keys of slots in a move (slot migration) are also
+ * counted separately, so that queries can subtract them.
  */
 public final class DatabaseCounters implements KeyListener {
   private static final int VERSION = 1;
@@ -39,6 +39,7 @@ public final class DatabaseCounters implements KeyListener {
   private SlotSetCounter outgoing = ofNoSlots();
   private SlotSetCounter incoming = ofNoSlots();
 
+  /** The cumulative number of keys that were removed or overwritten after they had expired. */
   private long expiredKeys;
 
   public DatabaseCounters(KvEngine engine, MovableState state) {
@@ -105,7 +106,8 @@ public final class DatabaseCounters implements KeyListener {
   }
 
   /**
-   * Advances the initial scan, so that a follower has its counters by the time it becomes leader.
+   * Advances the scan that rebuilds missing counters, so that a follower has its counters by the
+   * time it becomes leader.
    */
   public void afterCommit() {
     stored.advance(engine, RECORDS_PER_COMMIT);

@@ -9,9 +9,9 @@ import java.util.Arrays;
 
 /**
  * Counts each Redis database's due keys (keys that have expired but are still stored), so that
- * queries during a mass expiry need not read every record. Queries scan the expiry index
- * incrementally, and writes update the counts for the range already scanned. The counts exist only
- * in memory.
+ * queries during a mass expiry need not read every record. Queries scan the expiry index (the
+ * record keys ordered by expiry time) incrementally, and writes update the counts for the range
+ * already scanned. The counts exist only in memory.
  */
 public final class DueKeyCounter implements ExpiryIndex.Listener {
   private static final int ENTRIES_PER_QUERY = 10_000;
@@ -38,7 +38,8 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
 
   @Override
   public void beforeChange(byte[] indexKey, boolean present) {
-    // The entry of a locked key may be added or removed twice.
+    // The index entry of a key that a transaction has locked may be added or removed twice, so
+    // count only actual changes.
     if (isCounted(indexKey) && (state.get(indexKey) != null) != present) {
       count(present ? 1 : -1, indexKey);
     }
@@ -60,7 +61,8 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
   boolean advance(ExpiryIndex expiry, long nowMillis) {
     byte[] target = indexKeyAt(nowMillis + 1);
     if (isCounted(target)) {
-      // The target is behind the cursor, because delayed queries may arrive out of timestamp order.
+      // The scan has already passed this query's time, because delayed queries may arrive out of
+      // timestamp order.
       if (Arrays.equals(scan(-1, target, end), end)) {
         end = target;
       } else {

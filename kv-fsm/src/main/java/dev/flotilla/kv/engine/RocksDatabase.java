@@ -152,7 +152,8 @@ final class RocksDatabase implements AutoCloseable {
         .setBlockCache(resources.cache())
         .setFilterPolicy(register(new BloomFilter(BLOOM_BITS_PER_KEY, false)))
         // A record that does not fit starts a new block. Otherwise, reading the small records
-        // before a large value, such as its slot's client sessions, would also read that value.
+        // before a large value, such as the deduplication records stored with each slot, would also
+        // read that value.
         .setBlockSizeDeviation(99)
         .setIndexType(IndexType.kTwoLevelIndexSearch)
         // Delta encoding roughly halves the size of an index.

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * Records that are created and deleted between two batches stay in {@link ShortLivedRecords}.
  */
 public final class WriteBackEngine implements KvEngine {
-  /** Approximate overhead of an entry in the tree. */
+  /** Approximate overhead of an entry in {@link #tree}. */
   private static final int TREE_ENTRY_BYTES = 100;
 
   /**
@@ -265,7 +265,8 @@ public final class WriteBackEngine implements KvEngine {
     releaseIfWritten();
     if (backgroundWrite != null && flushCallback == null) {
       // Defer at most one flush to the next background write. In an idle group that may take long,
-      // but only lengthens the replay after a restart. Urgent log compaction calls flush().
+      // but only lengthens the replay of the Raft log after a restart. A caller that must truncate
+      // that log urgently uses flush().
       flushCallback = onDurable;
       return;
     }

@@ -21,11 +21,11 @@ import java.util.List;
 import java.util.Objects;
 
 /**
- * Executes one Resolve step of a large transaction (one that does not fit into a single log entry).
- * The step applies or drops as many write intents as the budget of one log entry allows. An intent
- * is a stored lock on a key together with its pending write, and a header record describes the
- * transaction's intents in one slot. An intent may own staged parts, which are the new B+tree pages
- * of a collection.
+ * Executes one Resolve step, which follows the commit or abort of a large transaction (one that
+ * does not fit into a single log entry). The step applies or drops as many write intents as the
+ * budget of one log entry allows. An intent is a stored lock on a key together with its pending
+ * write, and a header record describes the intents of one transaction attempt in one slot. An
+ * intent may own staged parts, which are the new B+tree pages of a collection.
  */
 public final class IntentResolution {
   private final TxnGroup group;

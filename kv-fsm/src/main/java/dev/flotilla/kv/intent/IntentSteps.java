@@ -38,11 +38,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes the steps that precede the commit of a large transaction (one that does not fit into a
- * single log entry), using two-phase locking with wait-die. Begin and Renew maintain the lease of
- * the primary lock, in the primary slot ("anchor" on the wire). Lock stores an intent (a durable
- * lock on one key), Stage stores a collection's new pages as parts (sub-records of the key), and
- * Prepare adds the pending write to the intent. A header record describes the intents of one
- * transaction attempt in one slot.
+ * single log entry), using two-phase locking with wait-die. Begin and Renew maintain the
+ * transaction's lease in its primary slot ("anchor" on the wire), which later stores the commit
+ * decision. Lock stores an intent (a durable lock on one key), Stage stores a collection's new
+ * B+tree pages as parts (sub-records of the key), and Prepare adds the pending write to the intent.
+ * A header record describes the intents of one transaction attempt in one slot.
  */
 public final class IntentSteps {
   private static final int MAX_LEASE_MILLIS = 60_000;
@@ -66,8 +66,8 @@ public final class IntentSteps {
     if (problem != null) {
       return StepChecks.invalid(problem);
     }
-    // Part is the wire name of a subtransaction. KEEP_OUTCOME means that only its status, and not
-    // each result, is stored for retries.
+    // Part is the wire name of a subtransaction: the operations that one group executes.
+    // KEEP_OUTCOME means that only its status, and not each result, is stored for retries.
     Part subTxnMessage = Part.newBuilder().addAllOps(step.getOpsList()).setLarge(true).build();
     SubTransaction subTxn =
         new SubTransaction(group, records, subTxnMessage, Keep.KEEP_OUTCOME, group.clockMillis())

@@ -50,13 +50,12 @@
  *   <li>The client's session deduplicates a repeated Commit, even after Forget. The coordinator
  *       never rolls back while a Commit is in doubt, and the resolver rolls back only the slots
  *       that it listed before its Abort.
- *   <li>A large attempt ignores the primary slot's fence (the highest aborted ballot, where a lower
- *       ballot means an older transaction), which younger transactions raise. A large attempt has
- *       the lowest ballot, so an ordinary transaction that conflicts with it releases its own
- *       locks.
+ *   <li>Each attempt has a ballot, a number that is lower for older transactions. An ordinary
+ *       attempt commits only above its primary slot's fence (the highest aborted ballot). A large
+ *       attempt ignores the fence, because younger transactions raise it. A large attempt has the
+ *       lowest ballot, so an ordinary transaction that conflicts with it releases its own locks.
  *   <li>Headers, intents and staged pages are records of their slot, and migrate with it. A restore
- *       resolves them by the decisions in the backup's consistent cut, which also removes every
- *       primary lock.
+ *       resolves them by the decisions in the backup, and also removes every primary lock.
  * </ul>
  */
 @NullMarked

@@ -10,10 +10,10 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * Stores the expiry index entries that became due while their slot was in a move (slot migration).
- * Expiring the records would invalidate the digest that verifies the copy, and leaving the entries
- * in the index would block the entries behind them. The entries are therefore set aside, and
- * reinserted after the move.
+ * Stores the entries of the expiry index (the records sorted by expiry time) that became due while
+ * their slot was in a move (slot migration). A move copies records to another group and compares
+ * digests, which expiring them would invalidate. Leaving the entries in the index would block the
+ * entries behind them, so they are set aside, and reinserted after the move.
  *
  * <p>A deferred entry is never updated. It is dropped instead of reinserted if its record's expiry
  * has changed.
@@ -97,6 +97,7 @@ public final class DeferredExpiry {
   /** Returns up to {@code limit} deferred entries of the slots {@code [from, to)}. */
   public List<ExpiryIndex.DueEntry> read(int from, int to, int limit) {
     List<ExpiryIndex.DueEntry> entries = new ArrayList<>();
+    // The key of a slot's revision counter is the slot's lowest key.
     state.scanWithinPrefix(
         KeyCodec.deferredExpiryKey(KeyCodec.slotRevisionKey(from)),
         (key, value) -> {

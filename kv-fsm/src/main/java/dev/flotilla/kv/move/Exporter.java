@@ -54,7 +54,10 @@ final class Exporter {
 
   private boolean scanned;
 
-  /** The digest of the current records behind the cursor. */
+  /**
+   * The sum of the hashes of the current records behind the cursor, against which the target
+   * verifies its copy.
+   */
   private long digest;
 
   private Page lastPage = Page.getDefaultInstance();

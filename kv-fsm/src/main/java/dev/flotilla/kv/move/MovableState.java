@@ -44,7 +44,11 @@ public abstract class MovableState extends ReplicatedState {
   /** Takes ownership of the slots of an incoming move, and notifies watchers. */
   protected abstract void acquireSlots(BitSet slots, MovedIn arrival);
 
-  /** Gives up ownership of the slots of an outgoing move. */
+  /**
+   * Gives up ownership of the slots of an outgoing move.
+   *
+   * @param moveEpoch the version of the slot assignment that the move created
+   */
   protected abstract void releaseSlots(BitSet slots, long moveEpoch);
 
   /** Returns the index of the log entry that is being applied. */
@@ -53,10 +57,16 @@ public abstract class MovableState extends ReplicatedState {
   /** Returns the number of client requests that this replica has seen. */
   protected abstract long requestCount();
 
-  /** Called when a move has replaced a record that {@linkplain RecordKind#isCached is cached}. */
+  /**
+   * Called when a move has replaced a record of a kind that replicas {@linkplain
+   * RecordKind#isCached cache in memory}.
+   */
   protected abstract void invalidateCaches(int slot);
 
-  /** Called when a move blocks or unblocks client access to slots for the handover. */
+  /**
+   * Called when client access to moving slots is blocked or unblocked. Access is blocked while the
+   * group waits for the move to be committed or aborted.
+   */
   protected abstract void servedSlotsChanged();
 
   @Override

@@ -24,9 +24,10 @@ import java.util.BitSet;
 /**
  * Answers the queries of a move (slot migration). <i>Export</i> returns the next page of records;
  * once the source has frozen (stopped serving) the slots, the last page carries a seal with the
- * digest that the target verifies. <i>Survey</i> returns the sizes and digest of slots, and
- * <i>Report</i> returns ownership and progress. Only nodes may send these queries, because the
- * results reveal client sessions.
+ * digest that the target verifies. <i>Survey</i> returns the sizes and digest of slots, including
+ * those that the source has released (handed over) but not yet deleted. <i>Report</i> returns
+ * ownership and progress. Only nodes may send these queries, because the results reveal client
+ * sessions.
  */
 public final class MoveQueries {
   private static final int MAX_PAGE_BYTES = 1 << 20;
@@ -40,6 +41,8 @@ public final class MoveQueries {
   }
 
   public MoveResult execute(MoveQuery query, long groupMillis) {
+    // The state's clock is the group's time as of the applied log; groupMillis is its time at the
+    // query.
     long nowMillis = Math.max(state.clockMillis(), groupMillis);
     MoveResult.Builder result =
         switch (query.getOpCase()) {

@@ -36,6 +36,7 @@ final class SlotScan {
   static SlotScan of(
       ReplicatedState state, BitSet slots, ByteString from, int maxRecords, int maxBytes) {
     SlotScan scan = new SlotScan(maxRecords, maxBytes);
+    // The key of a slot's revision counter is the slot's lowest key.
     byte[] resumeAt =
         from.size() < KeyCodec.PREFIX_BYTES ? KeyCodec.slotRevisionKey(0) : from.toByteArray();
     state.stagedWrites().scanSeries(() -> scan.read(state, slots, resumeAt));

@@ -44,8 +44,9 @@ public interface KeyOperation {
   }
 
   /**
-   * Adds every field of the command to the hash that identifies retries. A field introduced in a
-   * later release must be added only if it is set, so that stored hashes stay valid.
+   * Adds every field of the command to its fingerprint, a hash that the client's session stores to
+   * recognize retries. A field introduced in a later release must be added only if it is set, so
+   * that stored hashes stay valid.
    */
   void fingerprint(Command command, CommandFingerprint fingerprint);
 

@@ -66,7 +66,8 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
    *
    * @param keepsParts whether the key keeps its parts (sub-records, such as the pages of a
    *     collection)
-   * @param restoredRevision the revision requested by an import, or 0 if there is none
+   * @param restoredRevision the original revision that a key imported from an export should keep,
+   *     or 0 if there is none
    */
   DataRecord withValue(
       ByteString value,

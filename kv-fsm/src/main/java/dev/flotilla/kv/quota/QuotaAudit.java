@@ -50,6 +50,7 @@ public final class QuotaAudit {
         ledger.all().stream().filter(quota -> quota.counter(measure) != null).toList();
     Map<SlotQuota, Count> scanned = new LinkedHashMap<>();
     Map<Integer, Count> sums = new LinkedHashMap<>();
+    // Scan all slots. The key of a slot's revision counter is the slot's lowest key.
     engine.scan(
         KeyCodec.slotRevisionKey(0),
         RecordKeys.allocateWithPrefix(Slots.COUNT, 0),
@@ -94,7 +95,10 @@ public final class QuotaAudit {
     return mismatches;
   }
 
-  /** Returns whether the incremental scan that initializes the counter has passed the key. */
+  /**
+   * Returns whether the counter covers the key yet. A new counter is initialized by an incremental
+   * scan in key order, and covers only the keys that the scan has passed.
+   */
   private static boolean isCounted(UsageCounter counter, ByteString name) {
     byte[] next = counter.scanCursor;
     return next == null || Arrays.compareUnsigned(name.toByteArray(), next) < 0;

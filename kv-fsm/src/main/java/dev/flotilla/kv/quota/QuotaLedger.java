@@ -48,7 +48,10 @@ public final class QuotaLedger implements KeyListener {
 
   private final @Nullable QuotaState[] byId = new QuotaState[QuotaLimits.MAX_QUOTAS];
 
-  /** The metadata group's revision at which the rules were read. */
+  /**
+   * The version of the rules (the quotas' definitions): the revision at which they were read from
+   * the metadata group.
+   */
   private long revision;
 
   private byte[] rulesRecord = NO_RULES;
@@ -108,8 +111,8 @@ public final class QuotaLedger implements KeyListener {
   }
 
   /**
-   * Returns the encoded rules for the state hash, or an empty array if the group has never had a
-   * quota.
+   * Returns the encoded rules, for the hash by which replicas compare their states, or an empty
+   * array if the group has never had a quota.
    */
   public byte[] rulesRecord() {
     return rulesRecord;
@@ -172,8 +175,8 @@ public final class QuotaLedger implements KeyListener {
   }
 
   /**
-   * Deletes the quota's counters for all other measures, and starts a scan for each missing
-   * counter.
+   * Makes the quota have counters for exactly these measures. A new counter is initialized by an
+   * incremental scan of the quota's keys.
    */
   private void syncCounters(QuotaState quota, Set<QuotaMeasure> measures) {
     for (UsageCounter counter : List.copyOf(quota.counters)) {

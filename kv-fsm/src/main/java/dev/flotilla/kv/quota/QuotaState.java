@@ -45,7 +45,10 @@ final class QuotaState {
   /** The quota's rule, in which only the prefix and the flags are set. */
   QuotaRule rule = QuotaRule.getDefaultInstance();
 
-  /** The time on the replicated clock until which the quota is considered full. */
+  /**
+   * The time until which the quota rejects writes as full, on the clock that log entries'
+   * timestamps advance.
+   */
   long fullUntilMillis;
 
   /** The usage counters, one for each measure that the rule needs. */
@@ -111,10 +114,12 @@ final class QuotaState {
     return null;
   }
 
+  /** Returns the counter to which the quota's limit applies. */
   UsageCounter enforcedCounter() {
     return Objects.requireNonNull(counter(QuotaRules.enforcedMeasure(rule)));
   }
 
+  /** Returns the counter of the keys that may be evicted: all keys, or only the volatile ones. */
   UsageCounter evictableCounter() {
     return Objects.requireNonNull(counter(QuotaRules.evictableMeasure(rule)));
   }
@@ -130,7 +135,9 @@ final class QuotaState {
     return !enforcedCounter().isComplete() || !evictableCounter().isComplete();
   }
 
-  /** Returns the exclusive upper bound of the quota's keys in the ordered key index. */
+  /**
+   * Returns the exclusive upper bound of the quota's keys in the group's sorted index of key names.
+   */
   byte @Nullable [] indexEnd() {
     ByteString end = KeyInterval.ofPrefix(prefix).end();
     return end == null

@@ -33,9 +33,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes a group's commands and queries for storage quotas on key prefixes (quota.proto): setting
- * the rules, counting existing keys, evicting keys and reporting usage. A quota has one usage
- * counter for each measure (way of counting sizes) that it needs, and each counter is initialized
- * by an incremental scan.
+ * the rules, counting existing keys, evicting keys and reporting usage. The {@link QuotaLedger}
+ * holds the quotas' state.
+ *
+ * <p>A quota has one usage counter for each measure (way of counting sizes) that it needs, and each
+ * counter is initialized by an incremental scan. The limit applies to the <i>enforced</i> counter,
+ * and the <i>evictable</i> counter covers the keys that may be evicted. Eviction has two steps: a
+ * query searches for victims, and a command deletes them.
  */
 public final class QuotaSteps {
   /**
@@ -104,8 +108,8 @@ public final class QuotaSteps {
     if (nextScan() == null) {
       return null;
     }
-    // The index makes consecutive commands differ, because an identical one is proposed only after
-    // a delay.
+    // The log index makes consecutive commands differ, because the leader delays a proposal that
+    // equals its previous one.
     CountKeys.Builder step = CountKeys.newBuilder().setAfterIndex(state.applied().index());
     return QuotaCommand.newBuilder().setCount(step).build().toByteArray();
   }
@@ -215,7 +219,7 @@ public final class QuotaSteps {
    * Executes a quota query, or returns null if the bytes are not a permitted quota query.
    *
    * @param fromNode whether the query comes from a node. Only nodes may search for victims, because
-   *     a search advances the eviction cursor
+   *     a search changes the key at which the next one starts
    */
   public @Nullable QuotaResult query(byte[] bytes, boolean fromNode, long nowMillis) {
     QuotaQuery query = Messages.parse(QuotaQuery.parser(), bytes);

@@ -17,14 +17,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single search for keys to evict from a storage quota, using approximate LRU. A sample of access
- * times gives the age above which a key is among the oldest eighth. The search then advances a
- * circular cursor through the quota's key names, as in the CLOCK algorithm, and reads only the
- * records of keys of that age. Comparing adjacent keys instead would evict hot keys wherever they
- * share a prefix.
+ * A single search for keys to evict from a storage quota, using approximate LRU. A fixed-size table
+ * holds the last access times of recently used keys, and a sample of it gives the age above which a
+ * key is among the oldest eighth. The search then advances a circular cursor through the quota's
+ * key names, as in the CLOCK algorithm, and reads only the records of keys of that age. Comparing
+ * adjacent keys instead would evict hot keys wherever they share a prefix.
  *
- * <p>If only keys with a TTL may be evicted, the access time table contains only such keys. A key
- * that is missing from the table may then be persistent, which only its record reveals.
+ * <p>If only keys with a TTL may be evicted, the table contains only such keys. A key that is
+ * missing from the table may then be persistent, which only its record reveals.
  */
 final class VictimSearch {
   static final int MAX_KEYS = 4_096;
@@ -107,7 +107,8 @@ final class VictimSearch {
     int maxKeys = Math.clamp(request.getMaxKeys(), 1, MAX_KEYS);
     int wanted = (int) Math.min(maxKeys, Math.ceil(neededKeys / selectedShare));
     namesLeft = (long) SCANNED_NAMES_PER_VICTIM * maxKeys;
-    // The enforced counter covers all keys of the quota.
+    // The enforced counter, to which the quota's limit applies, also counts the keys that may not
+    // be evicted.
     boolean hasPersistentKeys = evictable.keys < quota.enforcedCounter().keys;
     boolean sawAll = collectNames(hasPersistentKeys ? maxKeys : wanted);
     List<Candidate> candidates = readCandidates(nowMillis, wanted);

@@ -5,12 +5,13 @@
  * <ul>
  *   <li>The <b>rules</b> are replicated through the Raft log: the prefixes, which quotas evict, and
  *       until when a quota is considered full. The rules alone decide whether a write is rejected,
- *       and they are part of the state hash.
+ *       and they are part of the hash by which replicas compare their states.
  *   <li>The <b>usage counts</b> are stored per slot with each write, so that a slot migration
  *       changes a group's total at the same moment as the slot's owner. A new quota scans its keys
  *       in order, and meanwhile tracks only writes to keys that the scan has passed. A quota has
  *       one such {@code UsageCounter} for each measure (way of counting) that it needs. It has a
- *       second one while it is recounted with exact sizes, or if it evicts only keys with a TTL.
+ *       second one while it switches from release 0.5's size formula to exact sizes, or if it
+ *       evicts only keys with a TTL.
  *   <li>The <b>access times</b> exist only in memory. They are used only to choose the keys that an
  *       eviction command lists.
  * </ul>

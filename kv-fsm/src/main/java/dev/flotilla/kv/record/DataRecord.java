@@ -91,8 +91,9 @@ public record DataRecord(
   }
 
   /**
-   * Returns this record with its expiry times postponed for a restore. The fields of a hash are
-   * postponed too, unless the last one had expired ({@code emptyAt}) by the backup's clock.
+   * Returns this record with its expiry times postponed, for a restore from a backup. The fields of
+   * a hash are postponed too, unless the last one had already expired ({@code emptyAt}) at the time
+   * of the backup.
    */
   DataRecord withShiftedExpiry(TtlShift shift) {
     long shifted = shift.apply(keyExpiryMillis());
@@ -172,7 +173,10 @@ public record DataRecord(
         null);
   }
 
-  /** Returns the field expiry header, or null unless the key is a hash with expiring fields. */
+  /**
+   * Returns the value's header that summarizes the expiry times of a hash's fields, or null unless
+   * the key is a hash with expiring fields.
+   */
   @Nullable FieldExpiry fieldExpiry() {
     return lazyRecord == null && type == ValueType.VALUE_TYPE_HASH
         ? FieldExpiry.of(type, value())
@@ -193,8 +197,8 @@ public record DataRecord(
   }
 
   /**
-   * Returns whether the key is a Redis collection rather than a string. Only callers that handle
-   * value types may see a collection's value.
+   * Returns whether the key is a Redis collection rather than a string. A collection's value must
+   * not be returned to clients that expect only strings.
    */
   public boolean isCollection() {
     return type != ValueType.VALUE_TYPE_STRING;

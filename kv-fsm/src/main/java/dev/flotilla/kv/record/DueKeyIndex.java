@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An index of Redis hashes by the time at which they are due, meaning that they have expired fields
  * to remove ({@link FieldExpiry#dueAt}). Only a balancer can remove fields, so the group merely
- * lists these keys. The index is derived from the records, and is not part of the state hash.
+ * lists these keys. The index is derived from the records, and is not part of the hash by which
+ * replicas' states are compared.
  */
 public final class DueKeyIndex implements KeyListener {
   private static final int MAX_PAGE_ENTRIES = 128;
@@ -115,7 +116,7 @@ public final class DueKeyIndex implements KeyListener {
     return RecordKeys.getLong(entry, TIME_OFFSET);
   }
 
-  /** Sums the hashes of all entries, for an audit. Slow. */
+  /** Sums the hashes of all entries, for checking the index against the records. Slow. */
   public long digest() {
     long[] sum = {0};
     state.scanWithinPrefix(

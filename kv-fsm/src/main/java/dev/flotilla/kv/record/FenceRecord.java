@@ -5,12 +5,12 @@ import dev.flotilla.kv.state.RecordWriter;
 
 /**
  * The per-slot record that fences off stale attempts of two-phase commits. The fence applies to
- * transactions whose primary key, and thus commit decision, is in the slot.
+ * transactions whose commit decision is stored in the slot.
  *
  * @param ballot the highest ballot (the number that orders attempts by age) that has been aborted.
  *     An attempt that holds locks needs a higher ballot to commit
- * @param restoreRevision the highest slot revision whose locks were taken before a restore, and
- *     therefore no longer exist
+ * @param restoreRevision if the slot was restored from a backup, the highest slot revision whose
+ *     locks were taken before the restore, and therefore no longer exist
  */
 public record FenceRecord(long ballot, long restoreRevision) implements RecordValue {
   /** The fence of a slot that has no stored fence record. */

@@ -4,10 +4,12 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /**
- * Marks a set of parts (sub-records of a key, such as the pages of a collection) that no key refers
- * to any longer. The expiry sweep deletes such parts incrementally.
+ * Marks a set of parts (numbered sub-records of a key, such as the pages of a collection) that no
+ * key refers to any longer. The record is stored as already expired, so that the sweep that removes
+ * expired keys finds it and deletes the parts incrementally.
  *
- * @param expiresAtMillis the record's time in the expiry index, which is never in the future
+ * @param expiresAtMillis the time that orders the record among the expired keys, which is never in
+ *     the future
  * @param nextPart the part number at which deletion resumes. A scan from the first number would
  *     have to skip the tombstones of all deleted parts
  */

@@ -7,7 +7,8 @@ import dev.flotilla.kv.state.RecordWriter;
 /**
  * Describes the write intents (stored per-key locks with their pending writes) that one attempt of
  * a large, multi-step transaction has in one slot. The header in the slot that stores the commit
- * decision is the transaction's primary lock.
+ * decision is the transaction's primary lock, and carries a renewable lease during which others
+ * cannot abort the attempt.
  *
  * @param lockNumber the slot's revision when the header was created, which identifies the locks in
  *     the commit decision

@@ -100,8 +100,8 @@ public final class IntentTable {
    * null if there is none.
    *
    * @param end the exclusive upper bound, or null for none
-   * @param present the existing keys of the range, in order. Keys that are about to be created are
-   *     found in the index of pending keys
+   * @param present the existing keys of the range, in order. Keys that intents are about to create
+   *     ("pending keys") are found in a separate index
    */
   public @Nullable KeyLock firstWriteLock(
       ByteString start, @Nullable ByteString end, List<ByteString> present, IntPredicate served) {

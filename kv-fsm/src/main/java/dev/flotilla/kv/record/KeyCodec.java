@@ -20,10 +20,13 @@ import java.util.Arrays;
  * primary slot, which is called "anchor" on the wire.
  */
 public final class KeyCodec {
-  /** Key prefix of the ordered key index. */
+  /** Key prefix of the index that lists the user keys of all slots in key order. */
   public static final int ORDERED_INDEX = 0xFFFD;
 
-  /** Key prefix of the expiry index entries that are deferred until a slot migration ends. */
+  /**
+   * Key prefix of the entries that are withheld from the index of expiry times until their slot's
+   * migration ends.
+   */
   public static final int DEFERRED_EXPIRY = 0xFFFC;
 
   /** Key prefix of the index of locks and decisions. */
@@ -62,7 +65,8 @@ public final class KeyCodec {
 
   /**
    * Key prefix of summaries, which copy the metadata of large records. Summaries are stored in the
-   * group's metadata area, which the consistency audit of earlier releases does not scan.
+   * group's metadata area, which earlier releases skip when they check their stored records for
+   * consistency.
    */
   private static final byte[] SUMMARIES = RecordKeys.group(0x04);
 

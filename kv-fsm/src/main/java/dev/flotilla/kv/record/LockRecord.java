@@ -97,8 +97,8 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
   }
 
   /**
-   * Returns a copy for a restore, with the expiry times of the stored records and of the pending
-   * writes postponed.
+   * Returns a copy for a restore from a backup, with the expiry times of the stored records and of
+   * the pending writes postponed.
    */
   LockRecord withShiftedExpiry(TtlShift shift) {
     List<Entry> shifted = new ArrayList<>(entries.size());

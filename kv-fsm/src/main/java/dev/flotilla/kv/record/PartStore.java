@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores parts, the numbered sub-records of a Redis collection's key, such as the pages of its
- * B+tree. Dropping all parts of a key writes a single garbage record, however many parts there are.
- * The expiry sweep then deletes a limited number of them with each log entry.
+ * B+tree. Dropping all parts of a key writes a single, already expired marker (a garbage record),
+ * however many parts there are. The sweep that removes expired records with each applied log entry
+ * then deletes a limited number of the parts at a time.
  */
 public final class PartStore {
   /** The maximum number of parts that the sweep deletes per log entry, across all keys. */
@@ -66,8 +67,8 @@ public final class PartStore {
 
   /**
    * Returns up to {@code limit} parts, starting at the number {@code from}. Their total size is
-   * limited to what one log entry of a large transaction can carry, except that the first part is
-   * always returned.
+   * limited to what a transaction that spans several log entries may put into one, except that the
+   * first part is always returned.
    */
   public List<StoredPart> scan(int slot, PartsId id, long from, int limit) {
     List<StoredPart> found = new ArrayList<>();
@@ -95,8 +96,9 @@ public final class PartStore {
   }
 
   /**
-   * Replaces a target part with the part of the same number that a transaction has staged. An empty
-   * staged part deletes the target part. Returns the combined size of both parts.
+   * Replaces a target part with the part of the same number that a transaction has staged (written
+   * under a separate id before its commit). An empty staged part deletes the target part. Returns
+   * the combined size of both parts.
    */
   public int move(int slot, PartsId staged, PartsId target, StoredPart part) {
     PartRecord record = PartRecord.of(part.getContent());

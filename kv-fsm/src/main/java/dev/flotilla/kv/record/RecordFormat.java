@@ -50,13 +50,14 @@ import dev.flotilla.kv.state.StateDigest;
  * <p><b>Terms.</b> A <i>session</i> stores a client's responses to deduplicate retries.
  * <i>Locks</i> and <i>decisions</i> are the prepare and commit records of an <i>attempt</i> of a
  * two-phase commit, and a <i>fence</i> keeps aborted attempts from committing. An <i>intent</i> is
- * a large transaction's lock on one key, and a <i>pending key</i> is a key that an intent will
- * create. A <i>part</i> is a sub-record of a collection, such as a B+tree page, and a
- * <i>garbage</i> record schedules parts for deletion. A <i>summary</i> copies the metadata of a
- * large record, and is valid only if its generation is the current one. <i>Due keys</i> index the
- * hashes with expiring fields, whose values begin with a {@link
+ * the lock on one key of a transaction that spans several log entries, and a <i>pending key</i> is
+ * a key that an intent will create. A <i>part</i> is a sub-record of a collection, such as a B+tree
+ * page, and a <i>garbage</i> record schedules parts for deletion. A <i>summary</i> copies the
+ * metadata of a large record, and is valid only if its generation is the current one. The
+ * generation rises when a release that does not maintain summaries has changed the records. <i>Due
+ * keys</i> index the hashes with expiring fields, whose values begin with a {@link
  * dev.flotilla.proto.expiry.FieldExpiry}. {@link RecordKeys} describes the expiry index and the
- * header.
+ * group's header record, whose extension holds the key counts of the Redis databases.
  *
  * <p>The <i>number</i> of a lock is the slot's revision when the lock was taken. A <i>deferred
  * expiry</i> is an entry of the expiry index that is withheld until a slot migration ends, and the
@@ -66,12 +67,13 @@ import dev.flotilla.kv.state.StateDigest;
  *
  * <p><b>Encoding.</b> Numbers in keys are big-endian, so that keys sort numerically. Numbers in
  * values are varints (7 bits per byte, low bits first) unless a width is given. Times are
- * milliseconds on the replicated clock, and 0 means never.
+ * milliseconds on the replicated clock, which the timestamps of log entries advance, and 0 means
+ * never.
  *
  * <ul>
  *   <li>A response in a session is {@code fingerprint code<<1|existed (1) revision [number (8)]
- *       [value]}. For a batch the fingerprint is followed by a {@code BatchResult}, and for a
- *       transaction by a {@code TxnAnswer}.
+ *       [value]}, where the fingerprint is a hash of the command. For a batch the fingerprint is
+ *       followed by a {@code BatchResult}, and for a transaction by a {@code TxnAnswer}.
  *   <li>An attempt is {@code ballot(8) random(8) primarySlot(2)}, where the ballot orders
  *       transactions by age.
  *   <li>A lock's write is 0 for none, {@code 1 length data} for a value, {@code 2 expiresAt} for a

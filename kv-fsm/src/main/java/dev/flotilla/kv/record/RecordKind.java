@@ -6,7 +6,11 @@ import dev.flotilla.kv.state.Session;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** The kinds of record that are stored in a slot, and how each is counted, indexed and expired. */
+/**
+ * The kinds of record that are stored in a slot, and how each is counted, indexed and expired. The
+ * expiry index orders records by the time at which they are due, and the lock table is an in-memory
+ * view of the records of transactions.
+ */
 public enum RecordKind {
   SLOT_REVISION(0x00) {
     @Override
@@ -79,7 +83,8 @@ public enum RecordKind {
     @Override
     void expire(ExpiryIndex.DueEntry due, RecordStore store) {
       if (store.locks().suspendsExpiry(due.recordKey())) {
-        // A key does not expire while it is locked. Releasing the lock reinserts the entry.
+        // A key does not expire while a transaction has locked it. Releasing the lock puts the key
+        // back into the expiry index.
         store.expiry().remove(due.atMillis(), due.recordKey());
         return;
       }
@@ -136,7 +141,7 @@ public enum RecordKind {
 
   /**
    * A lock on one key, with its pending write, of a transaction too large for one log entry. A key
-   * that the write will create is indexed as a pending key.
+   * that the write will create enters the index of pending (not yet existing) keys.
    */
   INTENT(0x31) {
     @Override
@@ -334,8 +339,8 @@ public enum RecordKind {
   /**
    * Returns the record's value for a group that is restored from a backup.
    *
-   * @param ttlShiftMillis the time added to the expiry of keys that were live at {@code
-   *     oldClockMillis}
+   * @param oldClockMillis the group's time when it was backed up
+   * @param ttlShiftMillis the time added to the expiry of keys that were live then
    */
   public RecordValue restore(byte[] bytes, long oldClockMillis, long ttlShiftMillis) {
     return parse(bytes);

@@ -44,7 +44,10 @@ public final class RecordStore {
    * Creates a store.
    *
    * @param summaries the index that holds the metadata of large records
+   * @param keyListener receives the old and new record before a user key is replaced
    * @param onExpired receives the record of each user key that expires
+   * @param changes receives the names of changed keys, and also of keys that are only locked for a
+   *     write
    */
   public RecordStore(
       ReplicatedState state,
@@ -110,11 +113,11 @@ public final class RecordStore {
   }
 
   /**
-   * Replaces a record without notifying watchers.
+   * Replaces a record without creating an event for clients' watches.
    *
    * @param before the current value, or null if the record is absent
    * @param after the new value, or null to delete the record
-   * @return the change of the state digest
+   * @return the change of the state digest (the sum of all records' hashes)
    */
   public long replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     RecordKind kind = RecordKind.of(key);

@@ -16,12 +16,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * An index that stores a <i>summary</i> of each large user record: its metadata and hash, without
  * the value. A delete, an expiry or an overwrite can then subtract the record from the state digest
- * without reading it.
+ * (the sum of all records' hashes, by which replicas are compared) without reading it.
  *
  * <p>A summary may be missing, and no result depends on one. The index therefore needs no
- * cluster-wide format upgrade, and is not part of the state hash. Releases before 0.5 ignore the
- * index, and may change records without updating it. Each commit therefore stores the digest for
- * which the summaries are valid. A replica that loads a state with a different digest starts a new
+ * cluster-wide format upgrade, and is not part of the digest. Releases before 0.5 ignore the index,
+ * and may change records without updating it. Each commit therefore stores the digest for which the
+ * summaries are valid. A replica that loads a state with a different digest starts a new
  * <i>generation</i> of summaries, and ignores those of earlier generations.
  */
 public final class RecordSummaries {
@@ -94,6 +94,7 @@ public final class RecordSummaries {
 
   private boolean mayHaveSummaries(int slot) {
     if (generation != 0 && !searchedSlots.get(slot)) {
+      // The key of a slot's revision counter is the lowest key of that slot.
       searchedSlots.set(slot);
       state.scanWithinPrefix(
           KeyCodec.summary(KeyCodec.slotRevisionKey(slot)),

@@ -15,8 +15,9 @@ import java.util.function.LongFunction;
 
 /**
  * The base class of Raft state machines that keep their state in a storage engine. Subclasses
- * execute commands and queries, and sweep (remove) expired records. The leader drives expiry by
- * proposing ticks, which are commands that only advance the replicated clock.
+ * execute commands and queries, and sweep (remove) expired records. Time comes from a replicated
+ * clock: the highest timestamp that a leader has put on an applied entry. The leader drives expiry
+ * by proposing ticks, which are commands that only advance that clock.
  *
  * <p>Replicas group log entries into different apply batches, so no effect may depend on batch
  * boundaries. Periodic work such as the sweep therefore runs once per entry.
@@ -112,6 +113,10 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
    */
   protected abstract byte[] execute(byte[] command, boolean fromClient);
 
+  /**
+   * Answers a query. {@code groupMillis} is the group's current time, which may be ahead of the
+   * replicated clock, because that advances only with entries.
+   */
   protected abstract byte[] executeQuery(byte[] query, long groupMillis);
 
   /** Requests that the engine reclaim disk space once the current apply batch is committed. */

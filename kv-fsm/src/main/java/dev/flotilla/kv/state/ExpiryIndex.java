@@ -6,7 +6,7 @@ import java.util.OptionalLong;
 
 /**
  * An index of records by expiry time. The index is derived from the records, so it is not part of
- * the state hash.
+ * the hash by which replicas are compared.
  *
  * <p>A cached lower bound of the earliest entry avoids a read when nothing is due, and lets scans
  * skip the tombstones of removed entries.
@@ -41,7 +41,9 @@ public final class ExpiryIndex {
     this.listener = listener;
   }
 
-  /** Resets the cached bound after the engine's content was replaced. */
+  /**
+   * Resets the cached bound. Must be called when the stored state is replaced, as by a snapshot.
+   */
   public void load() {
     floorMillis = 0;
     floorExact = false;
@@ -81,6 +83,7 @@ public final class ExpiryIndex {
     floorExact = true;
     long from = floorMillis;
     floorMillis = Long.MAX_VALUE;
+    // The scan stays within the index's area (its key prefix).
     staged.scanArea(
         RecordKeys.expiry(from, EMPTY),
         null,

@@ -33,7 +33,10 @@ public abstract class ReplicatedState {
     staged = new WriteBatch(engine);
   }
 
-  /** Reloads the values in memory after the engine's content was replaced. */
+  /**
+   * Reloads the values in memory from the header, a record in which each commit stores them. Must
+   * be called when the engine's content is replaced, as by a snapshot.
+   */
   public void load() {
     byte[] header = staged.get(RecordKeys.HEADER);
     if (header == null) {
@@ -91,8 +94,8 @@ public abstract class ReplicatedState {
   }
 
   /**
-   * Reads a client's session record, or returns null if there is none. Must be called before a
-   * session is created.
+   * Reads a client's session record (its recent responses, which deduplicate retries), or returns
+   * null if there is none. Must be called before a session is created.
    */
   protected byte @Nullable [] session(byte[] key) {
     return get(key);
@@ -174,7 +177,7 @@ public abstract class ReplicatedState {
 
   /**
    * Updates the digest for records that were written directly to the engine, which only a restore
-   * does.
+   * from a backup does.
    */
   public final void addToDigest(long change) {
     digest += change;

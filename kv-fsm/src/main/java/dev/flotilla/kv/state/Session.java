@@ -75,8 +75,9 @@ public final class Session {
   }
 
   /**
-   * Returns the time of the session's entry in the expiry index, which may be earlier than its
-   * actual expiry.
+   * Returns the time under which the session is listed in the state machine's index of expiring
+   * records. That time may be earlier than the actual expiry, because commands do not update the
+   * index.
    */
   public long indexedAtMillis() {
     return indexedAtMillis;

@@ -38,8 +38,8 @@ public final class SessionTable {
   private final Supplier<? extends SessionLimits> limits;
 
   /**
-   * Sessions used by the current apply. Cached so that a large session is read and written once per
-   * batch instead of once per command.
+   * The sessions used by the batch of log entries that is being applied. Cached so that a large
+   * session is read and written once per batch instead of once per command.
    */
   private final SequencedMap<ByteBuffer, CachedSession> cache = new LinkedHashMap<>();
 

@@ -39,7 +39,8 @@ public final class StateDigest {
   }
 
   /**
-   * Returns the hash of the whole state: the records, the clock and the group's metadata record.
+   * Returns the hash of a replica's whole state: the digest of its records, its clock (the latest
+   * log entry timestamp), and the encoded group-wide settings and counters.
    */
   static long ofState(long digest, long clockMillis, byte[] groupRecord) {
     return XXH3.hashLongLongLongToLong(digest, clockMillis, XXH3.hashBytesToLong(groupRecord));

@@ -72,8 +72,9 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   /**
-   * Creates a record that will probably be deleted soon. The key must be absent. If this batch has
-   * deleted it, the engine may still have it, so the record is an ordinary one.
+   * Creates a record, with a hint to the engine that it will probably be deleted soon. The key must
+   * be absent. If this batch has deleted the key, the engine may still have it, so the hint is
+   * omitted.
    */
   public void putShortLived(byte[] key, byte[] value) {
     if (!areaOf(key).containsKey(key)) {

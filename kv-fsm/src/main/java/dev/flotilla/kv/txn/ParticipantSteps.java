@@ -17,9 +17,10 @@ import java.util.Map;
 
 /**
  * Executes a participant's steps of two-phase commit. Prepare evaluates this group's part of the
- * transaction, stores its writes in locks, and releases its advisory key reservations ("claims" on
- * the wire). Resolve releases the locks, and applies the writes if the commit decision lists their
- * lock number, which is the slot's revision at Prepare.
+ * transaction, and stores its writes in locks. Prepare also releases the reservations ("claims" on
+ * the wire) with which the transaction kept competitors from the keys that it had read. Resolve
+ * releases the locks, and applies the writes if the commit decision lists their lock number, which
+ * is the slot's revision at Prepare.
  */
 public final class ParticipantSteps {
   /** Bounds the memory of the lock table when keys are long. */
@@ -130,7 +131,8 @@ public final class ParticipantSteps {
           new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
       SubTransaction.store(group, records, recordKey, before, entry.write(), entry.note());
     } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
-      // The expiry sweep may have removed the index entry while the key was locked.
+      // A key that becomes due while it is locked is dropped from the expiry index instead of being
+      // deleted, so index it again.
       records.expiry().add(entry.expiresAtMillis(), recordKey);
     }
   }

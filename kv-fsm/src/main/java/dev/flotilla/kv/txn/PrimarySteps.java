@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * on the wire), which decides the outcome. Commit executes this group's part of the transaction and
  * stores the decision, and Forget deletes the decision once it is no longer needed. Abort raises
  * the slot's fence, the highest ballot (the number that orders attempts by age) that can no longer
- * commit. A successful Commit also releases the transaction's advisory key reservations ("claims"
- * on the wire).
+ * commit. A successful Commit also releases the reservations ("claims" on the wire) with which the
+ * transaction kept competitors from the keys that it had read.
  */
 public final class PrimarySteps {
   private static final CommandResult OK =
@@ -93,6 +93,7 @@ public final class PrimarySteps {
   }
 
   private CommandResult execute(Commit commit) {
+    // An operation has failed in another group's Prepare, and that failure becomes the response.
     if (commit.hasFailure()) {
       return commit.getFailure();
     }
@@ -108,8 +109,8 @@ public final class PrimarySteps {
     if (!response.hasFailedOp() && commit.getPreparedCount() > 0) {
       response = mergeResults(commit, response.getResultsList());
     }
-    // Each group reports the bytes that it adds under a full storage quota, and the total is
-    // checked here.
+    // Each group reports the bytes that it adds to key prefixes whose storage quota is used up, and
+    // the total is checked here.
     if (TxnQuotaCheck.hasGrowthReports(response)) {
       response = TxnQuotaCheck.check(response, subTxn.removesKey());
     }
@@ -172,8 +173,9 @@ public final class PrimarySteps {
   }
 
   /**
-   * Stores the outcome in the primary lock, if there is one. Only a large transaction, which stores
-   * its locks as intents over several log entries, has a primary lock.
+   * Stores the outcome in the primary lock, if there is one. Only a large transaction, which writes
+   * its locks (intents) over several log entries, has a primary lock: the header record of its
+   * intents in the primary slot. That lock has a lease, during which Abort is refused.
    */
   private void decidePrimaryLock(Attempt attempt, boolean commits) {
     IntentHeader primary = records.intents().header(attempt.getAnchorSlot(), attempt);

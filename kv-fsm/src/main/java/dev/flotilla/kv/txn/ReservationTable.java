@@ -149,6 +149,7 @@ public final class ReservationTable {
     Claim writer = step.hasPrepare() ? step.getPrepare().getClaim() : step.getCommit().getClaim();
     for (Command op : CommandOperation.of(step).nestedCommands(step)) {
       CommandOperation operation = CommandOperation.of(op);
+      // Among a transaction's operations, only the writes count as single-key operations.
       Holder holder = operation.isSingleKey() ? byKey.get(operation.key(op)) : null;
       if (holder != null && holder.expiresAtMillis > nowMillis && isOlder(holder.batch, writer)) {
         return true;

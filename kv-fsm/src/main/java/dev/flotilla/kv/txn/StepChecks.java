@@ -131,6 +131,10 @@ public final class StepChecks {
         : "a prepared result is missing";
   }
 
+  /**
+   * Validates an attempt (one try of a transaction) and its locks. A lock's number is the slot
+   * revision that the prepare step assigned.
+   */
   static @Nullable String validate(Attempt attempt, List<SlotLock> locks) {
     if (locks.size() > Slots.COUNT) {
       return "there are more locks than slots";
@@ -152,8 +156,9 @@ public final class StepChecks {
   }
 
   /**
-   * Returns the size limit of a step. The sender opts in to the higher limit with the flag {@code
-   * large}, so that old log entries replay with their original results.
+   * Returns the size limit of a step. The sender opts in to the higher limit with the part's flag
+   * {@code large}, so that old log entries replay with their original results. In contrast, that
+   * flag on a {@link Commit} marks a large transaction.
    */
   static int maxBytes(Part part) {
     return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.LEGACY_MAX_BYTES;
@@ -208,6 +213,7 @@ public final class StepChecks {
     if (!read.getAnyType() && (read.getPartsCount() > 0 || read.getOmitValue())) {
       return "only a read of any type can ask for parts or omit the value";
     }
+    // A restored revision is one that a data import prescribes for the key.
     return command.getPut().getRestoredRevision() != 0
         ? "a transaction cannot choose a revision"
         : null;

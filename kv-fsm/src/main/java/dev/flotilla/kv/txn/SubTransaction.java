@@ -112,8 +112,8 @@ public final class SubTransaction {
     }
 
     /**
-     * Returns the time at which the key is evaluated. A key does not expire for a large
-     * (multi-step) transaction that has locked it with an intent.
+     * Returns the time at which the key is evaluated. A key does not expire for a large transaction
+     * (one that spans several log entries) that holds an intent (a stored lock) on it.
      */
     long clockMillis() {
       DataRecord record = inLargeTransaction ? stored() : null;
@@ -162,6 +162,7 @@ public final class SubTransaction {
       write =
           next.notifiesWatchers() || write instanceof PendingWrite.Value
               ? new PendingWrite.Value(record, parts == null ? List.of() : parts.edits())
+              // The key's own expiry; expiresAtMillis() also considers a hash's field TTLs.
               : new PendingWrite.Expiry(record.keyExpiryMillis());
       return rewrittenBytes > TxnLimits.MAX_REWRITTEN_BYTES
           ? TxnLimits.REWRITE_LIMIT_MESSAGE
@@ -363,7 +364,10 @@ public final class SubTransaction {
         .build();
   }
 
-  /** Returns a version for each operation's key, which changes whenever the key changes. */
+  /**
+   * Returns a version for each operation's key, which changes whenever the key changes. A record's
+   * change revision covers both its value and its TTL.
+   */
   List<Long> keyVersions() {
     List<Long> keyVersions = new ArrayList<>(operationKeys.size());
     for (Key key : operationKeys) {

@@ -59,8 +59,8 @@ final class SubTransactionGrowth {
   void add(
       int op, QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
     ByteString prefix = rule.getPrefix();
-    // Either flag implies feature level 7, from which a quota counts exact sizes or is being
-    // recounted to obtain them.
+    // Only feature level 7 and later set these flags: the quota either counts exact sizes, or is
+    // being recounted to replace an older release's way of counting.
     boolean supportsGrowthReports = rule.getExactSizes() || rule.getRecounts();
     if (keepsResults && supportsGrowthReports) {
       reports.merge(prefix, new Report(op, growthOf(rule, recordKey, before, write)), Report::plus);
@@ -69,8 +69,8 @@ final class SubTransactionGrowth {
     if (!(write instanceof PendingWrite.Value(var after, var edits))) {
       return;
     }
-    // The effect of page edits on a collection's size is unknown without parsing the root of its
-    // B+tree, so assume growth.
+    // A collection is a B+tree, and each PartEdit changes one page. The effect on the size is
+    // unknown without parsing the root, so assume growth.
     long added =
         edits.stream().allMatch(PartEdit::getDelete)
             ? QuotaLedger.addedBytes(recordKey, before, after)

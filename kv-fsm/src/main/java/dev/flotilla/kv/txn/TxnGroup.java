@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * storage.
  */
 public interface TxnGroup {
+  /** Returns the group's replicated time, which advances with the timestamps of log entries. */
   long clockMillis();
 
   /**

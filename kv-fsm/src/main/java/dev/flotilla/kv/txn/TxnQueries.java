@@ -23,9 +23,15 @@ import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Answers the queries of transactions. Each public method fills in and builds the given result. */
+/**
+ * Answers the queries that transactions send to one Raft group: snapshot reads, and listings of
+ * unfinished two-phase commits. Each public method fills in and builds the given result.
+ */
 public final class TxnQueries {
-  /** A decision may list every slot, so a page also ends after this many locks. */
+  /**
+   * The number of locks after which a page of {@link #listUnfinished} ends. A single commit
+   * decision may list a lock in every slot.
+   */
   private static final int MAX_PAGE_LOCKS = 2 * Slots.COUNT;
 
   private final TxnGroup group;
@@ -94,8 +100,8 @@ public final class TxnQueries {
   }
 
   /**
-   * Reads a key's parts (the pages of a collection) for a large transaction that has locked the key
-   * with an intent.
+   * Reads a key's parts (the pages of a collection) for a large transaction. Fails with {@code
+   * STATUS_FENCED} unless the transaction still holds an intent (a stored lock) on the key.
    */
   private QueryResult scan(ScanParts scan, Attempt owner, QueryResult.Builder result) {
     int slot = Slots.of(scan.getKey());

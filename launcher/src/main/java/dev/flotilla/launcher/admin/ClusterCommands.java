@@ -47,7 +47,8 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * The commands {@code status}, {@code watch-cluster}, {@code health} and {@code verify}. Each
- * annotated method is one command and returns its exit code.
+ * annotated method is one command and returns its exit code. In {@code verify}, a verdict lists
+ * which of a group's replicas have the majority's state hash.
  */
 public interface ClusterCommands {
   Terminal terminal();

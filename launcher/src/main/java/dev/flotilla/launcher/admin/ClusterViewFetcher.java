@@ -73,11 +73,13 @@ final class ClusterViewFetcher implements AutoCloseable {
 
   private MetaConnection connectToMeta() {
     if (connection == null) {
+      // FileLayout reads the groups and their members from the cluster's configuration file.
       connection = new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
     }
     return connection;
   }
 
+  /** Reads the list of balancers that have registered in the metadata group. */
   private BalancerRoster readBalancerRoster(ClusterView view) {
     boolean isReadable =
         metaGroup(view)

@@ -94,7 +94,8 @@ public final class InitCommand implements Callable<Integer> {
       awaitLeaders(nodes, isNew);
       if (isNew) {
         // Wait until every node has read the layout (groups, members and slot assignment) from the
-        // metadata group.
+        // metadata group. The common level is the feature level (cluster-wide format version) that
+        // all nodes support.
         nodes.awaitLayout(
             new UpgradeReport(cluster.fetchView()).commonLevel(),
             "See: flotilla status" + options.cluster().commandSuffix());
@@ -133,8 +134,9 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   /**
-   * Fails if a restore has started on any node, which a non-zero generation number indicates.
-   * Bootstrapping would create empty groups alongside the restored ones.
+   * Fails if a restore from a backup has started on any node, which then reports a non-zero
+   * generation (the id that a restore gives the cluster's new history). Bootstrapping would create
+   * empty groups alongside the restored ones.
    */
   static void requireNoRestore(ClusterView view) {
     if (view.nodes().stream().anyMatch(node -> node.status().getGeneration() != 0)) {

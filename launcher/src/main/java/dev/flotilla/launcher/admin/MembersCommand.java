@@ -111,7 +111,8 @@ public final class MembersCommand implements Callable<Integer> {
 
   /**
    * Builds the table of members. The column PART is the member's Raft role, and HEARD is the time
-   * since the last contact with the member.
+   * since the last contact with the member. A leaving member is a voter that a membership change in
+   * progress removes.
    */
   private Table table(ClusterConfig config, List<Group> groups) {
     Table table = new Table("GROUP", "NODE", "PART", "ADDRESS", ">LAG", ">HEARD");

@@ -82,7 +82,8 @@ final class Reconfiguration implements AutoCloseable {
   /**
    * Sets the node to add.
    *
-   * @param explicitAddress the node's gRPC address, or null to use the address in the cluster file
+   * @param explicitAddress the node's gRPC address, or null to use the address in the cluster's
+   *     configuration file
    * @throws CommandFailure if the node could never catch up, because it is unresponsive or hosts no
    *     replica of the group
    */

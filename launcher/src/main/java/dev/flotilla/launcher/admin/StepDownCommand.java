@@ -59,7 +59,8 @@ public final class StepDownCommand implements Callable<Integer> {
 
   @Override
   public Integer call() {
-    // Node names need the cluster file, so with a balancer URL the argument must be a group.
+    // Node names need the cluster's configuration file, so if a balancer's URL is given instead,
+    // the argument must be a group.
     if (options.cluster().balancer().isPresent()) {
       return stepDownGroup();
     }

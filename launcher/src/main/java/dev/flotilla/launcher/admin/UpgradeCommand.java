@@ -212,7 +212,10 @@ public final class UpgradeCommand implements Callable<Integer> {
         "format", node.answers() ? formatVersion(node) : null);
   }
 
-  /** Returns the format version of the node's data directory. Release 0.1 reports none. */
+  /**
+   * Returns the format version of the node's data directory, which is numbered like the feature
+   * levels. Release 0.1 reports none.
+   */
   private static int formatVersion(ClusterView.Node node) {
     return Math.max(Levels.V0_1, node.status().getFormat());
   }

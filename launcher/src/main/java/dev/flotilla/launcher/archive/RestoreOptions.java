@@ -72,7 +72,10 @@ public final class RestoreOptions {
     return shiftTtl;
   }
 
-  /** Returns the lower bound for new revisions in the restored cluster. */
+  /**
+   * Returns the lower bound for new revisions in the restored cluster, which keeps the revisions of
+   * lost writes from being reused.
+   */
   public long minRevision() {
     return minRevision;
   }
@@ -130,6 +133,7 @@ public final class RestoreOptions {
   }
 
   private RestoreGoal goal() {
+    // The limit is 2^53, below which integers are exact in JSON.
     if (minRevision < 0 || minRevision >= CounterFloor.LIMIT) {
       throw CommandFailure.usage("--floor must be from 0 to " + (CounterFloor.LIMIT - 1) + ".", "");
     }

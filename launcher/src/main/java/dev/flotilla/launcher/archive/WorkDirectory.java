@@ -98,6 +98,7 @@ public final class WorkDirectory implements AutoCloseable {
     return path;
   }
 
+  /** Returns the subdirectory for the groups' states, with a factory for storage engines in it. */
   public Workspace workspace() {
     return workspace;
   }

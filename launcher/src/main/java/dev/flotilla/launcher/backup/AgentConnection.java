@@ -50,8 +50,9 @@ final class AgentConnection implements AutoCloseable {
   }
 
   /**
-   * Acquires the writer lease of the target (the backup storage location) and opens a session. If
-   * another writer holds the lease, retries long enough for the lease of a killed writer to expire.
+   * Opens a session for writing to a target (a backup storage location). The session holds a lease
+   * in the cluster, which admits one writer per target. If another writer holds the lease, retries
+   * long enough for the lease of a killed writer to expire.
    */
   WriterSession openWriterSession(Archive archive, String command, Terminal terminal)
       throws IOException, InterruptedException {

@@ -25,7 +25,8 @@ import picocli.CommandLine.Parameters;
  * Implements {@code flotilla backup create}, which writes one online backup to a target (a backup
  * storage location). The backup captures a consistent cut (one log position per group), and is
  * stored under the current generation (the cluster's history since it was created or last
- * restored).
+ * restored). The command runs as a backup agent: a process that reads from the nodes, and holds the
+ * target's exclusive writer session.
  */
 @Command(
     name = "create",

@@ -32,7 +32,8 @@ import picocli.CommandLine.Parameters;
 /**
  * Implements {@code flotilla backup prune}, which applies a retention period to a target (a backup
  * storage location). Alternatively deletes a single backup, or an earlier generation (the cluster's
- * history before a restore).
+ * history before a restore). The command connects to the cluster as a backup agent (a process that
+ * writes to a target), in order to exclude other writers.
  */
 @Command(
     name = "prune",
@@ -152,6 +153,10 @@ final class BackupPruneCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
+  /**
+   * Returns advice on what pruning had to keep: backups with an unreadable manifest, old backups
+   * kept as a fallback because no later one is intact, or objects whose deletion failed.
+   */
   private static String hint(PruneResult result) {
     if (!result.unreadable().isEmpty()) {
       return "Put it back, or give that backup up with --drop " + result.unreadable().getFirst();

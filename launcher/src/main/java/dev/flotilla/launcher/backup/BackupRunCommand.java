@@ -40,10 +40,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code flotilla backup run}, the service for point-in-time recovery. The service takes
- * periodic backups, archives the Raft logs to a target (a backup storage location) through a local
- * spool directory, and prunes old backups. Each restorable point is a cut: a consistent set of log
- * positions, one per group.
+ * Implements {@code flotilla backup run}, the service for point-in-time recovery. The service, also
+ * called the backup agent, takes periodic backups, archives the Raft logs to a target (a backup
+ * storage location) through a local spool directory, and prunes old backups. Each restorable point
+ * is a cut: a consistent set of log positions, one per group.
  */
 @Command(
     name = "run",
@@ -161,7 +161,8 @@ final class BackupRunCommand implements Callable<Integer> {
 
   /**
    * Opens the spool's directory of log segments. The directory is recreated if it is deleted,
-   * unless it is inside the target, because that would also recreate a target that has disappeared.
+   * unless it is inside the target, because that would also recreate a target that has disappeared,
+   * as when its disk is unmounted.
    */
   private static DirectoryTarget openSegmentDirectory(Path directory, String target) {
     return new DirectoryTarget(

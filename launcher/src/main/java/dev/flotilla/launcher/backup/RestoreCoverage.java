@@ -30,6 +30,8 @@ record RestoreCoverage(Generation generation, List<RestorableRange> ranges, List
     }
     for (BackupManifest backup : generation.backups()) {
       if (generation.missingLogSegmentAfter(backup).isPresent()) {
+        // Cuts are identified by the metadata group's clock, which can run ahead; timeOf() converts
+        // that to real time.
         long end = times.timeOf(generation.ranges(backup).getLast().toMillis());
         lost.add(new RestorableRange(end, end + 1));
       }

@@ -34,6 +34,10 @@ final class TargetLocations {
     }
   }
 
+  /**
+   * Strips an S3 location's optional suffixes: its endpoint, and a number that distinguishes
+   * targets recorded under the same name.
+   */
   private static String bucketAndPrefix(String location) {
     return location.replaceFirst("/?( at https?://\\S+)?( \\([0-9]+\\))?$", "");
   }

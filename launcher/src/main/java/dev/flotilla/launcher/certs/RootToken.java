@@ -64,7 +64,8 @@ public final class RootToken {
   }
 
   /**
-   * Waits for the token file, which another process creates as soon as the cluster is available.
+   * Waits for the token file, which a background {@code flotilla up} process creates as soon as the
+   * cluster is available.
    *
    * @return a warning if the file does not appear in time
    */

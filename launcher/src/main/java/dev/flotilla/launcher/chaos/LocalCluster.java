@@ -25,8 +25,8 @@ public final class LocalCluster implements LocalNodes {
   private static final Duration SIGNAL_TIMEOUT = Duration.ofSeconds(5);
 
   /**
-   * How long to wait for a node to stop, and then for the supervisor ({@code flotilla up}) to start
-   * it again.
+   * How long to wait for a node to stop, and then for the supervisor (the {@code flotilla up}
+   * process, also called the launcher) to start it again.
    */
   private static final Duration RESTART_TIMEOUT = Duration.ofSeconds(10);
 
@@ -113,7 +113,8 @@ public final class LocalCluster implements LocalNodes {
       stopGracefully(node, old.get());
     }
     SupervisorInbox inbox = new SupervisorInbox(dataDirectory, cluster.launcherPid());
-    // The process id 0 requests a new process.
+    // The supervisor polls its inbox directory for requests. The process id 0 asks it to start a
+    // new process.
     SupervisorInbox.Request start = new SupervisorInbox.Request(0, node.name());
     inbox.add(start);
     try {

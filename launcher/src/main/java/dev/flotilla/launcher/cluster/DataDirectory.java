@@ -41,7 +41,8 @@ import java.util.stream.Stream;
 /**
  * The data directory of a local cluster, which is managed by the launcher (the {@code flotilla up}
  * process). The directory contains one subdirectory per node, {@code logs}, the cluster file
- * {@value #CONFIG_NAME} and, while the cluster runs, {@code cluster.json}.
+ * {@value #CONFIG_NAME} (the configuration) and, while the cluster runs, {@code cluster.json} (the
+ * process ids and addresses).
  */
 public final class DataDirectory {
   public static final String CONFIG_NAME = "flotilla.yaml";
@@ -214,8 +215,9 @@ public final class DataDirectory {
   }
 
   /**
-   * Adds the etcd group to a cluster whose nodes still have on-disk format 1. Only the migration
-   * from format 1 bootstraps a group that is newly added to the file.
+   * Adds the group that serves the etcd API if a node still has the oldest on-disk format, 1, which
+   * had no such group. A node converts that format at startup, and only this conversion bootstraps
+   * a group that is newly added to the file.
    */
   private static ClusterConfig withMigratedGroups(ClusterConfig stored) {
     return formats(stored).contains(NodeIdentityFile.FORMAT_1)
@@ -340,7 +342,10 @@ public final class DataDirectory {
     }
   }
 
-  /** Fails if the flags ask for different KV groups or members than the stored cluster has. */
+  /**
+   * Fails if the flags ask for different sharded ({@code KV}) groups or members than the stored
+   * cluster has.
+   */
   private void requireSameTopology(ClusterConfig stored, ClusterConfig requested) {
     String storedTopology = describeLayout(stored);
     String requestedTopology = describeLayout(requested);

@@ -25,8 +25,8 @@ import java.util.Set;
  * @param groups the names of the groups to join
  * @param grpc the gRPC address, or empty to use the next free port on this machine
  * @param http the HTTP address, or empty to use the next free port on this machine; if the gRPC
- *     address is on a different host than the cluster's first node, the default is at the standard
- *     offset from the gRPC port
+ *     address is on a different host than the cluster's first node, the default is the gRPC port
+ *     plus the distance between the default gRPC and HTTP ports
  * @param listen the host to bind to, or empty to bind to the host of each address
  * @param zone the node's failure zone, or empty if none was specified
  */
@@ -77,8 +77,9 @@ public record JoiningNode(
   }
 
   /**
-   * Returns the node's registration from an earlier run, as cached in the node's directory, or
-   * empty if the node has never registered.
+   * Returns the record that the node registered in the cluster's metadata in an earlier run, or
+   * empty if there is none. A {@link LayoutFile} is the copy of that metadata in the node's
+   * directory.
    */
   public Optional<NodeSpec> previousRegistration(ClusterConfig config) {
     return ClusterDocument.isValidName(name)

@@ -28,10 +28,10 @@ import tools.jackson.core.JacksonException;
  * @param launcherPid the id of the process that supervises or hosts the cluster
  * @param processes whether every node runs in a separate process
  * @param startedMillis the start time in epoch milliseconds
- * @param configuration the path of the cluster file
+ * @param configuration the path of the cluster's YAML configuration file
  * @param groups the names of the groups that the keys are sharded across
- * @param nodeArguments the arguments of each node besides the cluster file, such as {@code --set
- *     x=y}
+ * @param nodeArguments the arguments of each node besides the configuration file, such as {@code
+ *     --set x=y}
  * @param certificates the certificate directory, or null without TLS
  * @param settings the configuration overrides of this run that other processes need to connect to
  *     the nodes; null in files from before release 0.5

@@ -39,9 +39,10 @@ public final class SettingWarnings {
   }
 
   /**
-   * Returns the warnings for starting nodes, including those about file settings that the cluster's
-   * recorded settings override. The cluster imports the file's replica placement settings once, and
-   * then sets {@code has_file_settings}.
+   * Returns the warnings for starting nodes, including those about file settings that are
+   * overridden by the settings recorded in the cluster's replicated metadata. The cluster copies
+   * the file's replica placement settings there once, and then sets the flag {@code
+   * has_file_settings}.
    *
    * @param localNodes the nodes that the caller starts, whose directories hold a cached copy of the
    *     recorded settings in a {@link LayoutFile}

@@ -41,8 +41,9 @@ public final class StartScript {
   }
 
   /**
-   * Returns a builder for an unsupervised process, on the same Java runtime, with its error output
-   * merged into its standard output.
+   * Returns a builder for a process that runs on the same Java runtime, with its error output
+   * merged into its standard output. The process is not marked as supervised (a child that {@code
+   * flotilla up} manages and stops).
    *
    * @param command the script and its arguments
    */

@@ -28,8 +28,8 @@ final class StopOrder {
   }
 
   /**
-   * Returns one sequence of node names per group, plus a sequence of the nodes that joined later.
-   * Every node is in exactly one sequence.
+   * Returns one sequence of node names per group, plus a sequence of the nodes that are in no
+   * configured group. Every node is in exactly one sequence.
    */
   static List<List<String>> of(ClusterConfig config) {
     Set<Integer> assigned = new HashSet<>();

@@ -40,7 +40,10 @@ public final class Supervisor implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Supervisor.class);
   private static final Duration POLL_INTERVAL = Duration.ofMillis(100);
 
-  /** The shutdown timeout, chosen so that the JVM exits within five seconds of Ctrl-C. */
+  /**
+   * The shutdown timeout, chosen so that the JVM exits within five seconds of Ctrl-C. A training
+   * run for the JVM's AOT cache needs longer, to write its recording.
+   */
   private static final Duration STOP_TIMEOUT =
       AotTrainingRun.isRequested() ? AotTrainingRun.STOP_TIMEOUT : Duration.ofSeconds(4);
 
@@ -104,6 +107,8 @@ public final class Supervisor implements AutoCloseable {
    *
    * @param settings this run's configuration overrides, to be published in {@code cluster.json} for
    *     other commands
+   * @param portProblems why the balancer's etcd or Redis port could not be opened, if so; also
+   *     published there
    */
   public Supervisor(
       DataDirectory directory,
@@ -242,7 +247,7 @@ public final class Supervisor implements AutoCloseable {
       terminal.line(terminal.green(name + " runs") + ", pid " + pidOf(name));
     }
     if (!isNode(name)) {
-      // A joining node has added itself to the cluster file.
+      // The process may be a new node that has added itself to the stored cluster configuration.
       directory
           .storedConfig()
           .flatMap(all -> all.node(name))

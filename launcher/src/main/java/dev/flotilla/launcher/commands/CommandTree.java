@@ -254,7 +254,8 @@ public final class CommandTree {
   }
 
   private static int reportFailure(Terminal terminal, Exception exception, ParseResult parsed) {
-    // An interrupted socket read looks like a broken connection, so check the interrupt flag too.
+    // An interrupted socket read looks like a broken connection, so check the interrupt flag too. A
+    // command sets the interrupt notice to say what an interruption leaves incomplete.
     if (exception instanceof InterruptedException
         || (Thread.currentThread().isInterrupted() && !terminal.interruptNotice().isEmpty())) {
       terminal.printErr(("Interrupted. " + terminal.interruptNotice()).strip());

@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 
 /**
  * Finds a live balancer for a command by sending hedged health probes, first to the balancers in
- * the cluster file and then to those registered in the metadata group.
+ * the cluster file (the shared configuration) and then to those registered in the metadata group.
  */
 final class BalancerFinder {
   private static final Duration META_TIMEOUT = Duration.ofSeconds(3);

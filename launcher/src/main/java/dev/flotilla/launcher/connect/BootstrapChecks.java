@@ -19,8 +19,9 @@ import java.util.stream.Collectors;
 
 /**
  * The checks and waits that {@code flotilla init} and {@code flotilla restore} perform before and
- * after they bootstrap the groups of a cluster file. A layout is the description of a cluster's
- * groups, members and slot assignment that nodes send to clients.
+ * after they bootstrap the groups of a cluster file (the configuration that all nodes share). A
+ * layout is the description of a cluster's groups, members and slot assignment that nodes send to
+ * clients. A view is the result of requesting every node's status.
  *
  * @param timeout the timeout of each wait
  * @param clusterArgument the option that selects this cluster, to append to suggested commands

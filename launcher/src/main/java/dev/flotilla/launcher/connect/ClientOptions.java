@@ -133,8 +133,8 @@ public final class ClientOptions {
   }
 
   /**
-   * Returns a connection that uses the balancer's low-level exchange protocol, for watches and for
-   * reading the feature level (the cluster-wide format version).
+   * Returns a connection to the balancer's batched RPC endpoint, {@code /v1/exchange}, for watches
+   * and for reading the feature level (the cluster-wide format version).
    */
   public ExchangeConnection exchange() {
     return new ExchangeConnection(
@@ -230,8 +230,9 @@ public final class ClientOptions {
       List<BalancerSummary> balancers, String scheme, Optional<CertificateFiles> certificates) {}
 
   /**
-   * Returns the locally configured balancers. Prefers {@code cluster.json}, which is faster to
-   * parse than the cluster file and has the ports that {@code flotilla up} chose.
+   * Returns the locally configured balancers. Prefers the {@link ProcessFile}, {@code
+   * cluster.json}, in which {@code flotilla up} lists the processes and ports of a running local
+   * cluster. That file is faster to parse than the cluster file (the configuration).
    */
   private LocalConfig configuredBalancers() {
     Optional<ProcessFile> running =

@@ -29,10 +29,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A command's direct connections to the nodes of a cluster. The cluster file supplies the seed
- * addresses, from which the current layout (the groups, their members and the slot assignment) is
- * fetched. Below release 0.2's feature level (the cluster-wide format version), the layout is
- * static and comes from the file.
+ * A command's direct connections to the nodes of a cluster. The cluster file (the shared
+ * configuration) supplies the seed addresses, from which the current layout (the groups, their
+ * members and the slot assignment) is fetched. A layout's epoch is its version. Below release 0.2's
+ * feature level (the cluster-wide format version), the layout is static and comes from the file.
  */
 public final class ClusterConnection implements AutoCloseable {
   private static final long REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -32,7 +32,10 @@ public final class ClusterUpgrade {
   private static final Duration PROPAGATION_TIMEOUT = Duration.ofSeconds(15);
   private static final long POLL_MILLIS = 100;
 
-  /** How long the nodes continue to list a balancer after it has stopped. */
+  /**
+   * How long a node's status continues to list a balancer as connected after the balancer has
+   * stopped.
+   */
   public static final Duration BALANCER_RETENTION =
       Duration.ofNanos(RecentBalancers.RETENTION_NANOS);
 
@@ -139,7 +142,8 @@ public final class ClusterUpgrade {
   }
 
   /**
-   * Builds the initial cluster state from the cluster file. Omits nodes that are not running,
+   * Builds the metadata group's initial content (groups, hash ring and nodes) from the
+   * configuration file, for a cluster that has not stored it yet. Omits nodes that are not running,
    * because they have left the cluster and must not be assigned replicas.
    */
   private static InitialClusterState initialState(ClusterConfig config, ClusterView view) {

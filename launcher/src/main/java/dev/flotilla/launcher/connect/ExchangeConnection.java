@@ -25,7 +25,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A connection that uses the balancer's low-level exchange protocol to send requests that the
+ * A connection to a balancer's batched RPC endpoint, {@code /v1/exchange}, for requests that the
  * public client API does not expose. The connection is opened on first use. This class is
  * thread-safe.
  */

@@ -56,7 +56,7 @@ public final class HttpApi {
   private static final Map<String, String> JSON_HEADERS =
       Map.of("Content-Type", "application/json");
 
-  /** The header that every balancer response carries. */
+  /** The header that names the serving Raft group, and identifies a response as a balancer's. */
   private static final String GROUP_HEADER = "X-Flotilla-Group";
 
   private static final String KV_PATH = "/v1/kv";

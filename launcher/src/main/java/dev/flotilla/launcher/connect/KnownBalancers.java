@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Lists the balancers that a command can discover: those in the cluster file, and those in the
- * roster (the metadata group's lease-based registry of balancers).
+ * Lists the balancers that a command can discover: those in the cluster file (the shared
+ * configuration), and those in the roster (the metadata group's lease-based registry of balancers).
  */
 public final class KnownBalancers {
   private KnownBalancers() {}
@@ -59,8 +59,8 @@ public final class KnownBalancers {
       boolean isUnnamed = entry.name().isEmpty();
       BalancerSummary expected = toSummary(entry, BalancerSummary.DOWN);
       if (isUnnamed && !roster.all().isEmpty()) {
-        // An unnamed balancer that stays down is dropped from the roster, so list the file's
-        // address as down. If that address responds, omit it, because it may be a proxy.
+        // The roster forgets a balancer that has no configured name and stays down, so list the
+        // file's address as down. If that address responds, omit it, because it may be a proxy.
         if (ConfiguredBalancers.setsHttp(fileConfig)
             && roster.statuses().stream().noneMatch(each -> each.http().equals(expected.http()))
             && !HttpProbe.isLiveBalancer(expected.http())) {

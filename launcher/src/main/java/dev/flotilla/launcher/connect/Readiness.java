@@ -49,7 +49,7 @@ public record Readiness(ClusterView view, List<String> missing) {
   /**
    * Returns whether a slow machine could explain why the cluster is not ready: a node is
    * unresponsive, or the only severe health problems are groups that have not been seen with a
-   * leader.
+   * leader. A finding is one diagnosed problem, and its runbook entry identifies its kind.
    */
   public boolean mayBeSlow() {
     return view.nodes().stream().anyMatch(node -> !node.answers())

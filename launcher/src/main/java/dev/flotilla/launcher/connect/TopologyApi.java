@@ -106,7 +106,10 @@ public final class TopologyApi {
     return read(http.post(PLACEMENT + "?dry-run=" + dryRun, settings), PlacementReport.class);
   }
 
-  /** Pins a group's replicas to their nodes, except for repairs and drains, or unpins them. */
+  /**
+   * Pins a group's replicas to their nodes, or unpins them. Pinned replicas move only when their
+   * node has failed or is being removed.
+   */
   public PlacementReport pinGroup(String name, boolean pinned, boolean dryRun) {
     String path = path(PLACEMENT + "/pinned", name) + "?dry-run=" + dryRun;
     return read(http.send(pinned ? "PUT" : "DELETE", path), PlacementReport.class);
@@ -116,6 +119,10 @@ public final class TopologyApi {
     return read(http.send("GET", QUOTAS), QuotaReport.class);
   }
 
+  /**
+   * Limits the size of the keys with a prefix. A full quota rejects writes, or with {@code evict}
+   * deletes keys; {@code onlyVolatile} restricts that to keys with a TTL.
+   */
   public QuotaReport setQuota(
       String prefix, long bytes, boolean evict, boolean onlyVolatile, boolean dryRun) {
     // A balancer of release 0.5 rejects the field evictVolatile, even if it is false.

@@ -56,8 +56,8 @@ final class CopyWarnings {
   }
 
   /**
-   * Returns a warning for each evicting quota on a prefix within a Redis database. The INFO command
-   * does not show such quotas.
+   * Returns a warning for each evicting quota on a prefix within a Redis database. Redis's INFO
+   * command does not show such quotas.
    */
   List<String> redisQuotaWarnings() {
     return evictingQuotas().keySet().stream()

@@ -22,8 +22,7 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * Implements {@code flotilla du}, which shows storage usage by key prefix. The output and the HTTP
- * API use the word "folder" for a prefix that ends with {@code /} or {@code :}. The parts of a
- * Redis collection are the pages that store its elements.
+ * API use the word "folder" for a prefix that ends with {@code /} or {@code :}.
  */
 @Command(
     name = "du",

@@ -19,7 +19,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code flotilla elect}, which campaigns in an etcd-style leader election and runs a
- * program while this process is the leader.
+ * program while this process is the leader. The election is stored in the cluster's etcd-compatible
+ * keyspace, and {@link GuardedCommand} stops the program if leadership is lost.
  */
 @Command(
     name = "elect",

@@ -161,8 +161,8 @@ public final class ExportCommand implements Callable<Integer> {
     // The exchange is the balancer's low-level request protocol, used here for watches and direct
     // reads.
     try (ExchangeConnection exchange = options.exchange()) {
-      // Bypass the Redis port only without --from, because that option may name another cluster's
-      // port.
+      // Direct reads bypass this cluster's Redis API. Use them only without --from, because that
+      // option may name another cluster's port.
       if (explicitUrl == null) {
         redis.useDirectReads(new DirectReads(exchange));
       }

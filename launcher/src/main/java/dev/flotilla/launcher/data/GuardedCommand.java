@@ -27,7 +27,10 @@ import java.util.function.Supplier;
 final class GuardedCommand {
   private static final long POLL_MILLIS = 50;
 
-  /** How long a second Ctrl-C may take to kill the program and release the lock. */
+  /**
+   * How long a halt (the forced exit on a second Ctrl-C) may take to kill the program and release
+   * the lock.
+   */
   private static final long HALT_TIMEOUT_MILLIS = 2_000;
 
   private final List<String> command;

@@ -192,8 +192,8 @@ public final class ImportCommand implements Callable<Integer> {
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
-      // Bypass the Redis port only without --to, because that option may name another cluster's
-      // port.
+      // Direct reads and writes bypass this cluster's Redis API. Use them only without --to,
+      // because that option may name another cluster's port.
       if (explicitUrl == null) {
         new CopyWarnings(options.client()).redisQuotaWarnings().forEach(terminal::printErr);
         redis.useDirectAccess(

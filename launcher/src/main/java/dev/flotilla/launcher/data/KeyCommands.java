@@ -311,8 +311,8 @@ public interface KeyCommands {
             "revision",
             added.revision(),
             "tries",
-            // Kept for compatibility with scripts for releases that retried a read-modify-write
-            // loop.
+            // Always 1. Earlier releases retried a read-modify-write loop, and scripts may still
+            // read the field.
             1,
             "group",
             added.group()),

@@ -9,7 +9,8 @@ import tools.jackson.databind.JsonNode;
 /**
  * Estimates the number of keys with a prefix, so that an export can show its remaining time. The
  * balancer counts slot by slot, so a partial count is a sample that can be extrapolated. Counting
- * starts only after many calls, so short exports never trigger it; until then the estimate is 0.
+ * starts only after many calls of {@link #getAsLong}, so short exports never trigger it; until then
+ * the estimate is 0.
  */
 final class KeyCountEstimate implements LongSupplier {
   private static final int SAMPLING_THRESHOLD = 20_000;

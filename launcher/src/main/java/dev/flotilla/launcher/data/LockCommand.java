@@ -19,7 +19,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla lock}, which runs a program while holding a lease-based distributed
- * lock in the cluster's etcd-compatible keyspace.
+ * lock in the cluster's etcd-compatible keyspace. {@link GuardedCommand} stops the program if the
+ * lock is lost.
  */
 @Command(
     name = "lock",

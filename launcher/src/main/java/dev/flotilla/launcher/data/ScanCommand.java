@@ -96,6 +96,7 @@ public final class ScanCommand implements Callable<Integer> {
     if (more) {
       printTruncationNote();
     } else if (printed == 0) {
+      // If the prefix looks like a wildcard pattern, explain that it is taken literally.
       PatternHint.print(prefix, terminal, options);
     }
     return ExitCode.DONE;

@@ -85,6 +85,7 @@ public final class WatchCommand implements Callable<Integer> {
     }
     try (FlotillaClient client = options.connect()) {
       Function<Duration, List<Change>> next = openWatch(client);
+      // If the prefix looks like a wildcard pattern, explain that it is taken literally.
       PatternHint.print(prefix, terminal, options);
       terminal.printErr(sharded ? WATCHING_SHARDED : WATCHING_ETCD);
       for (long printed = 0; count == 0 || printed < count; ) {

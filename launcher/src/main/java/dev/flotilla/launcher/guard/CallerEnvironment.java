@@ -28,7 +28,7 @@ final class CallerEnvironment {
   }
 
   /**
-   * Replaces the environment with the saved one, plus the fencing token. Changes nothing if
+   * Replaces the environment with the saved one, plus the lock's fencing token. Changes nothing if
    * Flotilla was started without the script.
    */
   static void restore(Map<String, String> environment) {

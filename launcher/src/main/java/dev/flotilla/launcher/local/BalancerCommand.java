@@ -29,7 +29,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code flotilla balancer}, which runs one balancer in this process. */
+/**
+ * Implements {@code flotilla balancer}, which runs one balancer in this process. The settings come
+ * from the cluster file, the configuration that all processes share.
+ */
 @Command(
     name = "balancer",
     description = {
@@ -54,7 +57,8 @@ public final class BalancerCommand implements Callable<Integer> {
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
-  @SuppressWarnings("UnusedVariable") // Only the start script reads this option.
+  // Only the shell script that starts the JVM reads this option.
+  @SuppressWarnings("UnusedVariable")
   @Mixin
   private MemoryOption memory = new MemoryOption();
 
@@ -70,7 +74,7 @@ public final class BalancerCommand implements Callable<Integer> {
       description = "Grafana's URL, for a link in the dashboard.")
   private @Nullable String grafana;
 
-  /** Whether {@code flotilla up} started this process as its child. */
+  /** Whether this process is a child of {@code flotilla up}, the supervisor of a local cluster. */
   @Option(names = "--supervised", hidden = true)
   private boolean supervised;
 
@@ -93,6 +97,7 @@ public final class BalancerCommand implements Callable<Integer> {
     Preflight.requireFreePorts(
         Map.of("balancer http", listen),
         "Stop that program, or choose another address with --set balancer.http=HOST:PORT.");
+    // Each namespace is an etcd port with its own set of keys.
     for (Map.Entry<String, ClusterConfig.Namespace> port : cluster.etcdPorts().entrySet()) {
       String key = port.getKey();
       Map<String, HostPort> address = Map.of(key, port.getValue().etcd().listen());

@@ -57,6 +57,7 @@ final class DemoTour {
   DemoTour(Terminal terminal, Path directory) {
     this.terminal = terminal;
     this.directory = directory;
+    // The process file describes the running cluster, including its overrides of the configuration.
     this.config =
         ClusterYaml.read(
             new DataDirectory(directory).configFile(),

@@ -27,8 +27,9 @@ import picocli.CommandLine.Option;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Implements the {@code --restore} option of {@code flotilla up}. Runs {@code flotilla restore} in
- * a child process, so that the nodes' JVM loads neither the S3 library nor the encryption library.
+ * Implements the {@code --restore} option of {@code flotilla up}, the command that starts a local
+ * cluster. Runs {@code flotilla restore} in a child process, so that the nodes' JVM does not load
+ * the libraries for S3 and for decrypting backups.
  */
 final class LocalRestore {
   private static final long POLL_MILLIS = 100;
@@ -52,8 +53,8 @@ final class LocalRestore {
   /**
    * Validates the options, the data directory and the backup, without changing anything.
    *
-   * @param newLimits the size limits of the cluster that is about to replace the directory's data,
-   *     or null without {@code --fresh}
+   * @param newLimits the new cluster's size limits if {@code --fresh} is about to delete the
+   *     directory's existing data, and otherwise null
    * @return the backup's cluster id and the names of its etcd-compatible keyspaces, or null without
    *     {@code --restore}
    */

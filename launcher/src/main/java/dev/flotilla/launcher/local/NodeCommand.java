@@ -43,7 +43,9 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla node}, which runs one node in this process until a signal arrives or
- * the cluster removes or rejects the node.
+ * the cluster removes or rejects the node. The cluster file is the configuration that all processes
+ * share. {@code flotilla up} runs a whole cluster on one machine, as the supervisor of its
+ * processes.
  */
 @Command(
     name = "node",
@@ -82,7 +84,8 @@ public final class NodeCommand implements Callable<Integer> {
 
   @Mixin private ClusterOption clusterOption = new ClusterOption();
 
-  @SuppressWarnings("UnusedVariable") // Only the start script reads this option.
+  // Only the shell script that starts the JVM reads this option.
+  @SuppressWarnings("UnusedVariable")
   @Mixin
   private MemoryOption memory = new MemoryOption();
 
@@ -266,9 +269,12 @@ public final class NodeCommand implements Callable<Integer> {
     StopSignals signals =
         ServerStartup.begin(
             terminal, cluster, self.directory(), overrides, self.name(), true, supervised);
-    // A manually started node registers with a running "flotilla up", and stops with that process.
+    // A manually started node announces itself in the inbox (a directory of request files) of a
+    // running "flotilla up", and stops with that process.
     Optional<SupervisorInbox> supervisorInbox =
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
+    // The layout (the groups and their members) may have changed at runtime, so use the copy cached
+    // in the node's directory.
     List<ClusterConfig.Group> groupsWithoutData =
         HostedGroups.withMissingData(
             CurrentLayout.lastKnown(cluster, List.of(self)).config(), self);

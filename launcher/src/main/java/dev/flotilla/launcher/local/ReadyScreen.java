@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prints the summary that {@code flotilla up} and {@code flotilla start} show when the cluster is
- * ready: the nodes, the addresses and example commands.
+ * ready: the nodes, the addresses and example commands. The data comes from the {@code
+ * ProcessFile}, {@code cluster.json}, in which the launcher (the {@code flotilla up} process) lists
+ * the cluster's processes.
  */
 final class ReadyScreen {
   /**

@@ -80,8 +80,9 @@ final class ServerStartup {
   }
 
   /**
-   * Makes a manually started process exit with the cluster's {@code flotilla up} process, if one is
-   * running; see {@link SupervisorInbox#attach}.
+   * Makes a manually started process exit with the supervisor (the {@code flotilla up} process that
+   * runs a local cluster), if one is running, and returns the directory through which the
+   * supervisor receives requests; see {@link SupervisorInbox#attach}.
    */
   static Optional<SupervisorInbox> attachToSupervisor(
       ClusterConfig cluster, StopSignals signals, boolean supervised) throws IOException {

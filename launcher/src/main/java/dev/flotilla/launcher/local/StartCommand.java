@@ -35,7 +35,8 @@ import picocli.CommandLine.Mixin;
 
 /**
  * Implements {@code flotilla start}, which runs {@code flotilla up} (the launcher) as a background
- * process and waits until the cluster is ready.
+ * process and waits until the cluster is ready. The launcher locks the data directory, and lists
+ * the cluster's processes and addresses there in {@code cluster.json} (the {@code ProcessFile}).
  */
 @Command(
     name = "start",
@@ -97,7 +98,8 @@ public final class StartCommand implements Callable<Integer> {
   /**
    * External dependencies that tests replace.
    *
-   * @param script the path of the start script, or null if it is unknown
+   * @param script the path of the {@code flotilla} shell script that starts the JVM, or null if it
+   *     is unknown
    */
   record Dependencies(
       @Nullable String script,

@@ -374,7 +374,7 @@ public final class UpCommand implements Callable<Integer> {
 
   /**
    * Raises an existing cluster to the newest feature level (the cluster-wide version that enables
-   * new formats). All processes of the directory run this release, so compatibility with an older
+   * new formats). All processes of a local cluster run this release, so compatibility with an older
    * release need not be kept.
    */
   private void finalizeUpgrade(ClusterConfig config, DataDirectory directory, Readiness readiness)
@@ -387,8 +387,8 @@ public final class UpCommand implements Callable<Integer> {
       return;
     }
     try (ClusterConnection cluster = new ClusterConnection(config, UPGRADE_TIMEOUT, false)) {
-      // Finalizing needs a leader of the metadata group and all members, which readiness does not
-      // imply.
+      // Raising the level needs a leader of the metadata group and a response from every member of
+      // each group, which readiness does not imply.
       Poller.SYSTEM.until(
           () -> new UpgradeReport(cluster.fetchView()).obstacles(true).isEmpty(),
           UPGRADE_TIMEOUT,

@@ -20,8 +20,9 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
 /**
- * The options of {@code flotilla up}, which {@code flotilla start} also accepts and forwards. The
- * options determine the local cluster's layout: its numbers of groups and nodes, and its ports.
+ * The options of {@code flotilla up}, which runs a cluster on this machine. {@code flotilla start}
+ * runs that command in the background, and forwards the options to it. The options determine the
+ * local cluster's layout: its numbers of groups and nodes, and its ports.
  */
 public final class UpOptions {
   /** The options that {@code flotilla start} handles instead of forwarding them. */

@@ -25,7 +25,9 @@ import picocli.CommandLine.Option;
 
 /**
  * The options and control flow of {@code flotilla import --etcd}: copies all keys from an etcd
- * cluster, replicates changes until Ctrl-C, and reports any remaining differences.
+ * cluster, replicates changes until Ctrl-C, and reports any remaining differences. An {@code
+ * EtcdCopy.Pass} holds the statistics of one scan of both stores, and an {@code EtcdFollower}
+ * copies the later changes.
  */
 public final class EtcdImport {
   public static final int DEFAULT_PORT = EtcdEndpoint.DEFAULT_PORT;

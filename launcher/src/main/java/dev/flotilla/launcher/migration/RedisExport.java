@@ -132,6 +132,8 @@ public final class RedisExport {
       for (RedisShard shard :
           RedisShard.discover(destination, destination.info(), "Give it all its slots first.")) {
         RedisScope scope = new RedisScope(database, prefix, shard.slots());
+        // Each Redis master gets a separate copy. A placeholder replaces the source's INFO reply,
+        // because Flotilla needs no checks for a stale or incomplete source.
         migration.add(
             new ShardCopy(
                     new FlotillaSource(source, scope),
@@ -156,7 +158,8 @@ public final class RedisExport {
 
   private static CopyTarget checkDestination(RedisEndpoint server) {
     server.raiseMaxBulkStringBytes(MAX_VALUE_BYTES);
-    // SourceState only interprets the INFO reply here, so its connection number is irrelevant.
+    // SourceState is used only to parse the INFO reply, so its second argument, which identifies
+    // the connection that replied, is irrelevant.
     SourceState state = new SourceState(server.info(), 0);
     // Reject a Flotilla destination: it could be the source cluster itself, and the copy deletes
     // each collection before writing it.

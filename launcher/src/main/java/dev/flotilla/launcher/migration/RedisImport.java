@@ -84,7 +84,8 @@ public final class RedisImport {
   }
 
   /**
-   * Runs the import and returns the exit code.
+   * Runs the import and returns the exit code. The seed is the server that {@code --redis} names,
+   * from which the other masters of a Redis Cluster are discovered.
    *
    * @param signals installs the signal handlers; called when the initial copy is done and only
    *     changes remain

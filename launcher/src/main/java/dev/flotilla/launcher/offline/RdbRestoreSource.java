@@ -83,11 +83,13 @@ public final class RdbRestoreSource implements RestoreSource {
         .collect(Collectors.joining(", "));
   }
 
+  /** Returns an empty name, because the data does not come from a Flotilla cluster. */
   @Override
   public String cluster() {
     return "";
   }
 
+  /** Returns the time as of which the data was saved: the first file's modification time. */
   @Override
   public long clusterClockMillis() {
     return savedMillis;

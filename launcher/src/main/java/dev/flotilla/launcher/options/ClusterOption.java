@@ -18,7 +18,7 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code --cluster} option, which selects the cluster that a command applies to. The value is a
- * data directory, a cluster file, or a balancer's URL.
+ * data directory, a cluster file (the cluster's configuration), or a balancer's URL.
  */
 public final class ClusterOption {
   private static final String DEFAULT_DIRECTORY = "flotilla-data";
@@ -168,7 +168,8 @@ public final class ClusterOption {
 
   /**
    * Returns the given overrides layered over those of the running {@code flotilla up} process, if
-   * there is one.
+   * there is one. That command runs a local cluster, manages its cluster file, and describes itself
+   * in {@code cluster.json} (the {@link ProcessFile}).
    */
   public Overrides withRunningOverrides(Overrides overrides) {
     Path file = configFile();

@@ -151,6 +151,7 @@ public final class RecoverCommand implements Callable<Integer> {
   @Override
   public Integer call() {
     checkOptions();
+    // FileLayout derives the initial groups and their members from this configuration.
     ClusterConfig config = cluster.config();
     try (ClusterConnection connection = new ClusterConnection(config, timeout, false);
         GrpcRecoveryPorts remoteCalls =
@@ -187,6 +188,7 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   private void checkOptions() {
+    // Revisions resume at or above the floor, and must stay in the range that is exact in JSON.
     if (revisionFloor < 0 || revisionFloor >= CounterFloor.LIMIT) {
       throw CommandFailure.usage("--floor must be from 0 to " + (CounterFloor.LIMIT - 1) + ".", "");
     }

@@ -47,8 +47,8 @@ final class BalancerRestart {
   }
 
   /**
-   * Returns the running balancers in restart order. Sentinel masters come last, so that clients
-   * fail over only once.
+   * Returns the running balancers in restart order. Balancers that Redis Sentinel clients are
+   * directed to as masters come last, so that clients fail over only once.
    *
    * @throws CommandFailure if a restart would leave the clients without a balancer
    */

@@ -34,7 +34,7 @@ import picocli.CommandLine.Spec;
 /**
  * Implements {@code flotilla restart}, which performs a rolling restart or, through subcommands,
  * its individual steps. A node may stop only while it has the restart permit (a cluster-wide lock
- * that allows one restart at a time), which the help text calls the node's turn.
+ * that allows one restart at a time), which messages call the node's turn or reservation.
  */
 @Command(
     name = "restart",
@@ -136,8 +136,8 @@ public final class RestartCommand implements Callable<Integer> {
 
   private void restartNodes(RestartConnection cluster, RollingRestart.Restarter restarter)
       throws InterruptedException {
-    // Always allow downtime for a flotilla up cluster, which is meant for experiments and may have
-    // a single node.
+    // Without --exec, this is a local cluster started by flotilla up. Always allow downtime for it,
+    // because it is meant for experiments and may have a single node.
     RestartSteps steps = steps(cluster, options, options.allowDowntime || exec == null);
     RollingRestart restart = new RollingRestart(cluster, steps, Poller.SYSTEM, terminal);
     List<Node> nodes = restart.restartOrder(nodeNames);

@@ -161,8 +161,9 @@ final class RollingRestart {
       restarter.restart(node, renewal);
       steps.awaitCaughtUp(node, restart, renewal);
     } catch (CommandFailure e) {
-      // Releasing the permit is safe, because RestartRule prevents other nodes from stopping while
-      // their quorum depends on this one. One attempt is enough, because the permit expires.
+      // Releasing the permit is safe, because the safety checks in RestartRule prevent other nodes
+      // from stopping while their quorum depends on this one. One attempt is enough, because the
+      // permit expires.
       var _ =
           RestartSteps.catchMetaFailure(() -> {
             cluster.permit().release(restart);

@@ -144,8 +144,9 @@ public final class RestoreCommand implements Callable<Integer> {
   private int valueBytes;
 
   /**
-   * The caller's marker file for an unfinished restore. The file is deleted before the last step,
-   * while a repeated run can still recognise the cluster as the result of this restore.
+   * A file by which {@code flotilla up} marks its restore as unfinished. The file is deleted before
+   * the last step, while a repeated run can still recognise the cluster as the result of this
+   * restore.
    */
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;
@@ -215,6 +216,8 @@ public final class RestoreCommand implements Callable<Integer> {
     try (WorkDirectory work = new WorkDirectory(workDirectory);
         RestoreSource source =
             restoreOptions.open(locations, new ScratchFiles(work.path()), terminal)) {
+      // Derive the new cluster's metadata from the cluster file. For a backup ("existing data"),
+      // the value size limit is raised only if the file sets it explicitly.
       ClusterState initialState =
           (source instanceof RdbRestoreSource
                   ? FileLayout.initialState(config)
@@ -344,6 +347,8 @@ public final class RestoreCommand implements Callable<Integer> {
             initialState,
             new Rebuild.Options(
                 ChronoUnit.MICROS.between(Instant.EPOCH, Instant.now()),
+                // The restore point on the backed-up cluster's clock, to which expiry times refer.
+                // That clock may have been ahead of wallClockMillis().
                 source.clusterClockMillis(),
                 restoreOptions.minRevision(),
                 restoreOptions.shiftTtl(),

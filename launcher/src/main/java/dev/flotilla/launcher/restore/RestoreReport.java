@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
  * Summarizes the contents of a restored cluster for the operator, as text or JSON. The JSON field
  * {@code floor} is the number at which revisions continue.
  *
- * @param imported the import counts if the source was RDB files, or null if it was a backup
+ * @param imported the counts of keys and Redis function libraries if the source was RDB files, or
+ *     null if it was a backup
  */
 record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
   /**

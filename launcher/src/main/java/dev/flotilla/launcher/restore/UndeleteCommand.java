@@ -78,9 +78,10 @@ import picocli.CommandLine.Parameters;
     })
 public final class UndeleteCommand implements Callable<Integer> {
   /**
-   * RocksDB settings with a small block cache, because a sequential read gains little from caching
-   * and the client needs the memory. The arguments are the cache size, the total and per-engine
-   * memtable sizes, and the numbers of flush and compaction threads.
+   * The RocksDB settings for replaying the backup. The block cache is small, because a sequential
+   * read gains little from caching and writing to the cluster needs the memory. The arguments are
+   * the cache size, the total and per-database memtable sizes, and the numbers of flush and
+   * compaction threads.
    */
   private static final RocksDbResources.Options SMALL_CACHE =
       new RocksDbResources.Options(32L << 20, 16L << 20, 8L << 20, 1, 1);
@@ -186,8 +187,8 @@ public final class UndeleteCommand implements Callable<Integer> {
   private CopyReport copyToCluster(RestoreGoal goal) throws IOException, InterruptedException {
     try (FlotillaClient client = options.connect()) {
       int featureLevel;
-      // Fetch the feature level (the cluster-wide version that enables new formats) over the
-      // balancer's low-level exchange protocol.
+      // Fetch the feature level (the cluster-wide version that enables new formats). An exchange
+      // connection sends requests that the public client API lacks.
       try (ExchangeConnection exchange = options.exchange()) {
         featureLevel = exchange.level();
       }
@@ -295,7 +296,8 @@ public final class UndeleteCommand implements Callable<Integer> {
         OpenArchive archive = targetOptions.open(location);
         ArchiveSource source = ArchiveSource.open(archive.archive(), () -> {}, goal, generation)) {
       if (goal instanceof RestoreGoal.Time(long millis)) {
-        // Advance from the cut to the time at which the deletion of the prefix began.
+        // Also replay the writes between the cut and the --to time, which is taken as the moment
+        // when the lost keys began to be deleted.
         source.rollForward(millis, scope.sourcePrefix());
       }
       Instant time = Instant.ofEpochMilli(source.wallClockMillis());
@@ -308,6 +310,8 @@ public final class UndeleteCommand implements Callable<Integer> {
           new BackupKeySource.Selection(
               scope.sourcePrefix(),
               scope.destinationPrefix(),
+              // The same moment on the backed-up cluster's clock, to which expiry times refer. That
+              // clock may have been ahead of real time.
               source.clusterClockMillis(),
               shiftTtl,
               keepStoredForm);

@@ -129,7 +129,8 @@ record ClusterSteps(
 
   /**
    * Returns the balancers that are not ready. A ready balancer is alive and passes its readiness
-   * probe, and each of its Redis Sentinel master names has been assigned to some balancer.
+   * probe. Balancers also emulate Redis Sentinel, so some balancer must have become the master for
+   * each master name that this one serves.
    */
   private static List<String> unreadyBalancers(
       List<ClusterMachine> machines, BalancerRoster roster) {

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * The addresses and credentials that an application needs to connect, as printed by {@code flotilla
  * setup finish}.
  *
- * @param token the user's token, or null if the token stored in the operator's directory has been
- *     revoked
+ * @param sentinels the addresses at which the balancers emulate Redis Sentinel
+ * @param token the user's token, or null if the one that an earlier run saved has been revoked
  */
 record ConnectionDetails(
     List<String> sentinels,

@@ -39,7 +39,7 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
   private static final int MAX_FILES = 7;
   private static final int MAX_FILE_BYTES = 1 << 20;
 
-  /** Collects the files from the operator's directory. */
+  /** Collects the cluster file and the machine's files from the {@code tls} directory beside it. */
   static MachineBundle of(Path clusterFile, ClusterConfig config, ClusterMachine machine)
       throws IOException {
     Map<String, String> files = new LinkedHashMap<>();

@@ -298,7 +298,10 @@ final class ShellSession {
         hint.orElse("See: " + command.qualifiedName().replaceFirst("flotilla", "help")));
   }
 
-  /** Stops the threads that watch a command's certificate files. */
+  /**
+   * Stops the threads that a command's TLS options have started to watch certificate files for
+   * changes.
+   */
   private static void release(CommandSpec spec) {
     if (spec.userObject() instanceof TlsOptions tls) {
       tls.release();

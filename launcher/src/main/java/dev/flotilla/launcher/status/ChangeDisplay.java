@@ -180,6 +180,7 @@ public final class ChangeDisplay {
                   Amounts.bytes(move.bytes()),
                   Amounts.seconds(move.seconds())));
     }
+    // A pause is the time for which a move has blocked the requests to its slots.
     if (progress.longestPauseMicros() > 0) {
       long millis = Math.ceilDiv(progress.longestPauseMicros(), 1_000);
       lines.add("  the longest pause of a slot was " + millis + " ms");

@@ -67,6 +67,10 @@ public final class ClusterTable {
     return diagnosis.isServing();
   }
 
+  /**
+   * Formats a replica's state. {@code REPLACED} means that the replica has lost its data, and so is
+   * not the one that its group has registered.
+   */
   public static Cell role(Terminal terminal, State state) {
     String text = state.name().toLowerCase(Locale.ROOT);
     return switch (state) {
@@ -140,8 +144,9 @@ public final class ClusterTable {
   }
 
   /**
-   * Returns the staleness bound of the stale-read Redis port. Uses the longest round trip between
-   * sites (data centers), so the bound holds for a balancer in any of the nodes' sites.
+   * Returns the staleness bound of the optional Redis port on which a balancer serves stale reads.
+   * Uses the longest round trip between sites (data centers), so the bound holds for a balancer in
+   * any of the nodes' sites.
    */
   private static long staleReadsMillis(ClusterView view) {
     return RedisOptions.maxStalenessMillis(SiteRoundTrip.longestNanos(view.roundTrips()));
@@ -174,7 +179,8 @@ public final class ClusterTable {
 
   /**
    * Returns a line with the highest backup age of all targets (backup storage locations), followed
-   * by a line for each target.
+   * by a line for each target. A target is late if its newest restorable point is older than its
+   * limit.
    */
   public static List<String> backupLines(
       List<BackupTarget> targets, @Nullable Long worstAgeMillis) {

@@ -16,7 +16,11 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** Implements {@code flotilla limits}, which shows and raises the cluster's maximum value size. */
+/**
+ * Implements {@code flotilla limits}, which shows and raises the cluster's maximum value size. In a
+ * report, {@code valueBytes} is the limit in effect in every group, and {@code wantedValueBytes} is
+ * higher while an increase is being rolled out.
+ */
 @Command(
     name = "limits",
     description = "Shows the maximum value size.",

@@ -70,7 +70,8 @@ public final class NodesCommand implements Callable<Integer> {
       HealthSummary health = node.health();
       String problem = problems.get(node.name());
       if (health != null && problem != null) {
-        // A finding is a problem that the cluster's status diagnosis has detected.
+        // A finding is a problem that flotilla status reports. It turns a healthy node's state into
+        // "troubled".
         health = health.withFinding(problem);
       }
       if (health != null && !health.reason().isEmpty()) {
@@ -82,9 +83,8 @@ public final class NodesCommand implements Callable<Integer> {
           node.zone(),
           node.answers() ? node.state() : new Table.Cell(node.state() + ", down", terminal::red),
           health == null ? "" : healthCell(health),
-          // The state "troubled" means that the status reports a problem with the node. Omit the
-          // score then, because it only compares nodes with each other and does not reflect that
-          // problem.
+          // Omit a troubled node's health score (0 to 100), because it only compares nodes with
+          // each other and does not reflect the finding.
           health == null || health.state().equals("troubled") ? "" : health.score(),
           node.answers() ? node.leaders() : "",
           node.answers() ? Amounts.bytes(node.diskFreeBytes()) : "",

@@ -130,7 +130,7 @@ public final class QuotasCommand implements Callable<Integer> {
 
   /**
    * Returns the bytes stored under the prefix. Uses an existing quota's count if the count is
-   * complete and no group is unresponsive, and scans the keys otherwise.
+   * complete and no group is unresponsive ("silent"), and scans the keys otherwise.
    */
   private long usedBytes(HttpApi http, QuotaReport dryRunReport, String prefix) {
     for (QuotaStatus quota : dryRunReport.quotas()) {

@@ -19,8 +19,8 @@ import java.util.function.UnaryOperator;
  */
 public final class AccessChanges {
   /**
-   * The maximum size of the access table, which is stored as a single value and read in full after
-   * each change.
+   * The maximum size of the access table (all users and roles), which is stored as a single value
+   * and read in full after each change.
    */
   private static final int MAX_BYTES = 1 << 20;
 

@@ -78,9 +78,9 @@ public final class AccessControl {
   }
 
   /**
-   * Checks a password and returns a session token, or empty for an unknown user or a wrong
-   * password. The user's token is also accepted as the password. The future fails if the hashing
-   * queue is full, as with {@link #hash}.
+   * Checks a password and returns a short-lived session token, or empty for an unknown user or a
+   * wrong password. A valid bearer token of the user is also accepted as the password, and is
+   * returned unchanged. The future fails if the hashing queue is full, as with {@link #hash}.
    */
   public CompletableFuture<Optional<String>> logIn(String name, String password) {
     CompletableFuture<Void> keyRefresh = awaitJwtKeys(password);

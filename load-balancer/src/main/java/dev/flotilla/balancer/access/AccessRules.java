@@ -103,7 +103,8 @@ public final class AccessRules {
         && !user.getPassword().getHash().equals(credential)) {
       return Permissions.NONE;
     }
-    // Explicit roles take precedence: a certificate's name may match an unrelated user.
+    // Roles that come with a certificate or JWT take precedence over a stored user's, because a
+    // certificate's name may match an unrelated user.
     return principal.roles().isEmpty()
         ? permissions.getOrDefault(principal.user(), Permissions.NONE)
         : permissionsOfRoles(principal.roles(), principal.operationsPerSecond());

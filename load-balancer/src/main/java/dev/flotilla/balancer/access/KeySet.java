@@ -28,8 +28,9 @@ final class KeySet {
   }
 
   /**
-   * Converts the start key {@code \0} to an unbounded start. The two are equivalent, because keys
-   * are never empty and {@code \0} is therefore the smallest key.
+   * Converts the start key {@code \0} (named {@code UNBOUNDED} for its meaning as an etcd range
+   * end) to the empty key. The two are equivalent, because keys are never empty and {@code \0} is
+   * therefore the smallest key.
    */
   private static KeyInterval normaliseStart(KeyInterval interval) {
     return interval.start().equals(KeyInterval.UNBOUNDED)

@@ -59,8 +59,9 @@ public final class AdmissionControl {
   final MemoryBudget largeMemory;
 
   /**
-   * A budget of one unit that serves as an asynchronous mutex. Only its holder may grow a large
-   * response, which prevents deadlock.
+   * A budget of one unit that serves as an asynchronous mutex. Only its holder may reserve more
+   * memory for a large response, so that two half-built responses cannot wait for each other's
+   * memory.
    */
   final MemoryBudget growthLock = new MemoryBudget(1, 1);
 
@@ -71,8 +72,9 @@ public final class AdmissionControl {
   private final AuditTrail audit;
 
   /**
-   * The current limit on value sizes. Until the cluster's limit is known, this is the highest
-   * possible one, which is safe because the groups enforce the limit too.
+   * The current limit on value sizes. Until the cluster-wide setting arrives through {@link
+   * #updateValueLimit}, this is the highest possible limit, which is safe because the groups
+   * enforce the setting too.
    */
   private volatile int maxValueBytes;
 
@@ -131,8 +133,9 @@ public final class AdmissionControl {
   }
 
   /**
-   * Returns the size limit for values that the groups do not check, such as the elements of a
-   * collection. Until the cluster's limit is known, this is the lowest possible one.
+   * Returns the size limit for values that the groups do not check, such as the elements of a Redis
+   * collection. Until the cluster's limit is known, this is the lowest possible one, that of older
+   * releases.
    */
   public int conservativeMaxValueBytes() {
     return knowsValueLimit ? maxValueBytes : ValueLimits.LEGACY_MAX_BYTES;

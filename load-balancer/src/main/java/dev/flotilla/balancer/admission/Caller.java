@@ -9,7 +9,12 @@ import org.jspecify.annotations.Nullable;
 
 /** The identity and address of a request's sender. Thread-safe. */
 public final class Caller {
+  /**
+   * The resource counters and rate limits that all connections of one user or anonymous address
+   * share.
+   */
   final Usage usage;
+
   private final String address;
   private final @Nullable Principal principal;
   private volatile Resolved resolved = new Resolved(AccessRules.OPEN, Permissions.NONE);
@@ -66,7 +71,8 @@ public final class Caller {
 
   /**
    * Returns the caller's permissions under the given rules. While authentication is disabled, only
-   * callers with a non-admin certificate are restricted.
+   * callers with a non-admin TLS certificate are restricted. Their principals have no credential
+   * (token or password hash).
    */
   public Permissions permissions(AccessRules rules) {
     if (rules.isAuthDisabled()) {

@@ -11,7 +11,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * An asynchronous counting semaphore over bytes, with which admission control limits memory in
- * total and per caller. Thread-safe.
+ * total and per caller. A caller (a user or an anonymous address) is identified by its {@link
+ * Usage} object. Thread-safe.
  */
 final class MemoryBudget {
   private final long maxBytes;

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A permit from {@link AdmissionControl} to run one operation at a time. The permit authorises and
  * executes a caller's operations, and tracks the memory reserved for the request and response.
- * Close it after writing the response.
+ * Close it after writing the response. A batch (a request with many independent operations) has one
+ * permit, and a child permit for each running operation.
  *
  * <p>A keyspace request ({@link MvccRequest}) addresses the ordered keys of an etcd group. All
  * other requests address the hash-sharded keys.
@@ -46,7 +47,8 @@ public final class Permit implements AutoCloseable {
   private final MemoryReservation largeResponses;
 
   /**
-   * This permit's hold on the balancer-wide lock that lets only one large response grow at a time.
+   * This permit's hold on a balancer-wide lock. Only the holder may reserve more memory for a large
+   * response, so that two partial responses cannot deadlock.
    */
   private final MemoryReservation growthLock;
 
@@ -233,9 +235,10 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Sends a request. A write without a custom timeout or sequence number may share a Raft command
-   * with other callers' writes. The latency timer is passed as the retry policy, through which the
-   * router reports waits and retries.
+   * Sends a request. A write without a custom timeout or an identity (a client id and sequence
+   * number for deduplication) may share a Raft command with other callers' writes. The operation's
+   * latency timer is passed as the retry policy, through which the router reports waits and
+   * retries.
    */
   private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
     return request instanceof KvRequest.Write write

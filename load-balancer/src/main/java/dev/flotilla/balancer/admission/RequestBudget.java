@@ -39,8 +39,9 @@ final class RequestBudget {
   }
 
   /**
-   * Returns the limit for a request kind. Status queries have no total limit, so that one caller
-   * cannot block another caller's health probes.
+   * Returns the limit for a request kind. {@code BATCHED} is an additional concurrent operation of
+   * a batch request. Status queries have no total limit, so that one caller cannot block another
+   * caller's health probes.
    */
   private static Limit limit(RequestKind kind, int maxOperations) {
     return switch (kind) {

@@ -105,6 +105,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
     return new RequiredAccess("watch", Privilege.USER, read(keys));
   }
 
+  /** Returns the access that a report on the storage used by the given ranges requires. */
   static RequiredAccess sizes(List<KeyInterval> ranges) {
     List<KeyRangeAccess> uses =
         ranges.stream().map(keys -> new KeyRangeAccess(keys, true, false)).toList();
@@ -120,6 +121,10 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
         "delete_prefix", Privilege.USER, List.of(new KeyRangeAccess(keys, reads, true)));
   }
 
+  /**
+   * Returns the access that a request on sharded keys requires. A write probe is a health check
+   * that commits an entry without changing any key.
+   */
   static RequiredAccess of(KvRequest request) {
     Privilege privilege =
         request instanceof KvRequest.WriteProbe ? Privilege.OBSERVE : Privilege.USER;
@@ -179,7 +184,8 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
   private static Privilege privilege(Query query) {
     return switch (query.getOpCase()) {
       case RANGE, TXN, LEASE, LEASES, STATE -> Privilege.USER;
-      // History is read once for all watches; each watch is checked for its own keys.
+      // EVENTS reads the change history of all keys, on behalf of all watches. Each watch is
+      // checked for its own keys.
       case EVENTS -> Privilege.ADMIN;
       case OP_NOT_SET -> throw new IllegalArgumentException("an empty query");
     };

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResponseMemory {
   /**
-   * The size above which a response uses the budget for large responses. Otherwise it would leave
-   * too little of the caller's quota for the caller's writes.
+   * The size above which a response uses the budget for large responses. Smaller ones share the
+   * caller's memory quota with its writes, and count {@link Permit#COPIES} times: as received and
+   * as forwarded.
    */
   private static final int MAX_SMALL_BYTES = 4 << 20;
 

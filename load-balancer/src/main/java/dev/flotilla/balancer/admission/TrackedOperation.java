@@ -88,6 +88,7 @@ public final class TrackedOperation implements OperationRecord {
       case KvRequest.Scan scan ->
           operation.withKeys(
               SHARDED_RANGE, List.of(scan.range().start()), scan.range().start().size());
+      // Health checks, statistics and searches for expired hash fields record no keys.
       case KvRequest.WriteProbe _,
           KvRequest.Sizes _,
           KvRequest.Count _,

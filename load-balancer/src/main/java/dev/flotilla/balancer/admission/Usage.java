@@ -5,13 +5,22 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 /** Resource usage of one user, or of all anonymous callers from one address. */
 final class Usage {
   final String name;
+
+  /**
+   * The number of requests in flight in each pool: data operations, status queries and long-lived
+   * calls.
+   */
   final AtomicIntegerArray requests = new AtomicIntegerArray(RequestBudget.POOLS);
+
   final RateLimit rate = new RateLimit();
 
   /** Limits how many of the caller's denied requests are written to the audit log. */
   final RateLimit denials = new RateLimit();
 
-  /** When the caller's next bulk read may begin. Guarded by the {@link BulkReadThrottle}. */
+  /**
+   * When the caller may next read a large value in a batch request, if such reads are being
+   * throttled. Guarded by the {@link BulkReadThrottle}.
+   */
   long nextBulkReadNanos;
 
   /**

@@ -13,6 +13,7 @@ import java.util.List;
 public final class BalancerApi {
   private BalancerApi() {}
 
+  /** Returns the routes. The {@code feeds} supply the key changes that watches deliver. */
   public static List<Route> routes(KvCalls calls, KeyFeeds feeds) {
     List<Route> routes = new ArrayList<>();
     routes.add(new FormApi(calls).route());

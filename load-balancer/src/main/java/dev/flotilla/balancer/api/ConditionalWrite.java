@@ -66,6 +66,7 @@ final class ConditionalWrite {
     long remainingNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
     KvRequest.Write write = command.apply(precondition);
     CallOptions next = options(number, remainingNanos);
+    // executeAgain() does not count the write in the statistics a second time.
     return (number == 0
             ? request.permit().execute(write, next)
             : request.permit().executeAgain(write, next))

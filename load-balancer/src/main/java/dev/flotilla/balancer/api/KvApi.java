@@ -208,6 +208,8 @@ final class KvApi {
     KvRequest.Read get =
         KvRequest.Read.ofValue(key, head ? 0 : KvRequest.SMALL_RESPONSE_BYTES, consistency);
     CallOptions options = CallHeaders.parse(request);
+    // The request's admission permit authorises and runs the operation. Only read() fetches a large
+    // value.
     return (head ? request.permit().execute(get, options) : request.permit().read(get, options))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Found found) {

@@ -13,6 +13,10 @@ import dev.flotilla.client.routing.request.KvService;
  */
 record LayoutApi(KvService service) {
 
+  /**
+   * Returns the route. Like the routes for operators, it is served even under overload, but any
+   * user may call it.
+   */
   Route route() {
     return Route.operatorGet(BalancerSource.PATH, _ -> layout()).withPrivilege(Privilege.USER);
   }

@@ -38,6 +38,9 @@ import tools.jackson.databind.json.JsonMapper;
  * Parses a batch or a transaction: {@code {"ops":[{"op":"put","key":"a","value":"1"}, ...]}}. Keys
  * and values are text, or base64 in {@code key_base64} and {@code value_base64}. If any operation
  * is invalid, the whole request is refused and nothing is executed.
+ *
+ * <p>Besides {@code get}, {@code put} and {@code delete}, {@code add} increments a counter, {@code
+ * touch} sets a TTL, and {@code check} only tests a condition.
  */
 enum OperationParser {
   BATCH("batch", "get, put, delete, add or touch"),
@@ -48,7 +51,7 @@ enum OperationParser {
 
   /**
    * The field for a condition on a key's change revision, which advances when the value or the
-   * expiry changes.
+   * expiry changes. The revision that {@code if_revision} tests ignores changes of the expiry.
    */
   private static final String CHANGE_REVISION = "if_change_revision";
 

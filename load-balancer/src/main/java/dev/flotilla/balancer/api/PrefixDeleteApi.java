@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves {@code DELETE /v1/kv}, which deletes the keys that have a prefix and returns their count.
  * Keys are deleted page by page until none is left or the caller disconnects. With {@code limit},
- * the request deletes one page and returns a cursor.
+ * the request deletes one page and returns a cursor. The request's {@link Permit}, from admission
+ * control, checks permissions and reserves memory.
  */
 final class PrefixDeleteApi {
   private final KvCalls calls;
@@ -62,11 +63,14 @@ final class PrefixDeleteApi {
     }
     calls.check(new KvRequest.Scan(range, 1, false));
     // A returned cursor reveals part of a remaining key, so a limit also requires read permission.
-    // Later pages of a paged deletion are authorized, but not audited as a new mass deletion.
+    // Both calls authorize the deletion. Only beginDelete also writes it to the audit log, which
+    // later pages must not repeat.
     KvAnswer.Failed refused =
         range.equals(prefix) || limit.isEmpty()
             ? request.permit().beginDelete(prefix, limit.isPresent())
             : request.permit().authorizeDelete(prefix, true);
+    // Tracks the request for the load statistics. SHARDED_RANGE says that the key is the start of a
+    // range, and so belongs to no single slot.
     TrackedOperation operation =
         request
             .permit()

@@ -30,6 +30,7 @@ final class RemainingTtl {
    * Returns the remaining TTL once the operation has completed. If the follow-up read fails, the
    * result is empty, because the operation's own response must still reach the caller.
    *
+   * @param permit executes the read on the caller's behalf
    * @param options the operation's options, whose timeout also covers the read
    */
   static CompletableFuture<OptionalLong> after(
@@ -52,7 +53,8 @@ final class RemainingTtl {
       return CompletableFuture.completedFuture(
           answer instanceof KvAnswer.Found found ? of(found) : OptionalLong.empty());
     }
-    // ADD increments a counter, and applies its TTL only if it creates the key.
+    // ADD increments a counter, and applies its TTL only if it creates the key. OutOfBounds means
+    // that the counter would have left its allowed range.
     boolean added = answer instanceof KvAnswer.Written && write.message().hasAdd();
     if (added && answer instanceof KvAnswer.Written written && !written.existed()) {
       return CompletableFuture.completedFuture(OptionalLong.of(ttlMillis(write.message())));

@@ -57,6 +57,10 @@ final class TxnApi {
     }
   }
 
+  /**
+   * Executes the transaction under the request's permit from admission control. A retryable failure
+   * warns a client that sent a sequence number to reuse that number.
+   */
   private CompletableFuture<WebResponse> execute(
       WebRequest request, KvRequest.Txn txn, CallOptions options) {
     return request

@@ -26,8 +26,8 @@ import java.util.function.Consumer;
  */
 public final class CacheLoops implements ReadCaches, AutoCloseable {
   /**
-   * Caps the default count. More loops would speed up only reads, because the single loop that
-   * executes batches of Redis commands becomes the bottleneck.
+   * Caps the default count. More loops would speed up only reads, because Redis writes are executed
+   * on a single loop, which becomes the bottleneck.
    */
   private static final int MAX_DEFAULT_LOOPS = 8;
 

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes key-value operations for the HTTP routes through admission control, and maps results and
- * failures to HTTP statuses.
+ * failures to HTTP statuses. A {@link Permit} is an admitted request's handle for executing
+ * operations, and {@link ResponseMeta} holds the group, term and revision for the response headers.
  */
 public final class KvCalls {
   private final KvService service;
@@ -69,8 +70,9 @@ public final class KvCalls {
   }
 
   /**
-   * Executes an operation with the identity and timeout of the request's headers. The future
-   * completes with {@link HttpProblem} when the operation fails.
+   * Executes an operation with the identity (a client id and sequence number, which deduplicate
+   * retries) and timeout from the request's headers. The future completes with {@link HttpProblem}
+   * when the operation fails.
    */
   public CompletableFuture<KvAnswer> execute(WebRequest request, KvRequest call) {
     CallOptions options = CallHeaders.parse(request);
@@ -182,6 +184,7 @@ public final class KvCalls {
     return switch (answer) {
       case KvAnswer.Written written -> written.revision();
       case KvAnswer.WrittenWithValue returned -> returned.revision();
+      // A counter increment would have left its allowed range.
       case KvAnswer.OutOfBounds refused -> refused.revision();
       case KvAnswer.ConditionFailed failed -> failed.revision();
       case KvAnswer.Found found -> found.revision();
@@ -192,8 +195,8 @@ public final class KvCalls {
           KvAnswer.ExpiredFieldKeys _,
           KvAnswer.Failed _ ->
           0;
-      // These are outcomes of whole transactions. KeyReserved reports a conflict with an older
-      // batch of commands.
+      // These are outcomes of whole transactions. KeyReserved means that an older writer has
+      // reserved a contended key to get its turn.
       case KvAnswer.Committed _, KvAnswer.OpFailed _, KvAnswer.KeyReserved _ -> 0;
     };
   }

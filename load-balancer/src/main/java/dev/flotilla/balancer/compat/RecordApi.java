@@ -78,6 +78,7 @@ public final class RecordApi {
   /**
    * Appends a record and waits for the result. A write whose outcome is unknown is not retried.
    *
+   * @param permit the request's handle from admission control, through which operations run
    * @throws HttpProblem if the append fails
    */
   private WebResponse append(Permit permit, byte[] record) {
@@ -169,6 +170,10 @@ public final class RecordApi {
     }
   }
 
+  /**
+   * Adds {@code delta} to the counter, unless the result would be outside the bounds {@code min}
+   * and {@code max}.
+   */
   private KvAnswer add(Permit permit, long delta, long min, long max) {
     Command.Builder add = Command.newBuilder();
     add.getAddBuilder()

@@ -36,8 +36,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Authenticates each gRPC call of the etcd API and passes it through admission control. While the
- * call runs, its {@link Permit} is in the gRPC context. A call that exceeds the limits fails with
- * {@code RESOURCE_EXHAUSTED} and etcd's error text.
+ * call runs, its {@link Permit} (the caller's permissions and reserved memory) is in the gRPC
+ * context. A call that exceeds the limits fails with {@code RESOURCE_EXHAUSTED} and etcd's error
+ * text.
  */
 public final class AdmissionInterceptor implements ServerInterceptor {
   /** The permit of the current call. The interceptor closes it. */

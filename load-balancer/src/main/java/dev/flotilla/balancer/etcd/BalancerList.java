@@ -22,9 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Tracks the live balancers that serve one group over the etcd API, for etcd's member list. Each
- * balancer registers a leased key in the metadata group ({@code meta}), and watches the keys of the
- * other balancers. While the metadata group has no leader, the list remains unchanged.
+ * Tracks the live balancers that serve one group over the etcd API, for etcd's member list. The
+ * metadata group ({@code meta}) is an etcd-style store of the cluster's configuration. Each
+ * balancer registers a leased key there, and watches the keys of the other balancers with a {@link
+ * MetaFollower}. While the metadata group has no leader, the list remains unchanged.
  */
 public final class BalancerList implements AutoCloseable {
   private static final int TTL_SECONDS = 30;

@@ -41,7 +41,10 @@ import java.util.function.BiPredicate;
 import java.util.function.Function;
 import java.util.function.UnaryOperator;
 
-/** etcd's Auth service. It manages the same cluster-wide users and roles as the HTTP API. */
+/**
+ * etcd's Auth service. It manages the same cluster-wide users and roles as the HTTP API. A call's
+ * {@link Permit}, from admission control, supplies the caller, its permissions and the audit log.
+ */
 record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
 
   /**
@@ -319,6 +322,7 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
       case AccessChangeException refused ->
           EtcdErrors.error(
               switch (refused.reason()) {
+                // NEEDED_FOR_MANAGEMENT protects root while authentication is enabled.
                 case NO_USER_NAME, NO_ROLE_NAME, PERMISSION_NOT_GIVEN, NEEDED_FOR_MANAGEMENT ->
                     Status.INVALID_ARGUMENT;
                 default -> Status.FAILED_PRECONDITION;

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * @param permit the client's permissions and memory quota
  * @param deadline the client's deadline, or null to use the router's default timeout
  * @param needsLeader whether the call fails instead of waiting while there is no leader
- * @param operation collects the call's latency breakdown, or null if the call is not recorded
+ * @param operation collects the call's latency breakdown, or null if the call is not recorded in
+ *     the load statistics
  */
 record EtcdCall(
     Permit permit,
@@ -45,7 +46,10 @@ record EtcdCall(
         permit, Context.current().getDeadline(), AdmissionInterceptor.NEEDS_LEADER.get());
   }
 
-  /** Returns the options for this call's next request to the group, with the remaining timeout. */
+  /**
+   * Returns the options for this call's next request to the Raft group that stores etcd's keys,
+   * with the remaining timeout.
+   */
   CallOptions options() {
     CallOptions remaining =
         deadline == null ? CallOptions.DEFAULT : new CallOptions(remainingNanos(), null);

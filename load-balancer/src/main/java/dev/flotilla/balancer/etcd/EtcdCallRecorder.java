@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Records etcd calls for the load statistics and the slow log. Each call counts as one operation,
- * regardless of how many requests to the group it needs.
+ * regardless of how many requests it sends to the Raft group that stores etcd's keys. An operation
+ * is recorded through the {@link Permit} that admission control gave the call.
  */
 final class EtcdCallRecorder {
   private static final Set<Status.Code> SERVER_FAULTS =

@@ -101,8 +101,8 @@ final class EtcdErrors {
   }
 
   /**
-   * Returns the error for a command that failed or has an unknown outcome. UNAVAILABLE is the code
-   * with which a leader whose disk is full rejects a command.
+   * Returns the error for a command that failed or has an unknown outcome. A full disk on the
+   * leader is reported as etcd's exceeded space quota.
    */
   static StatusRuntimeException ofCommand(KvAnswer.Failed failed) {
     if (failed.outcome().isUnknown()) {

@@ -30,7 +30,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Implements etcd's KV service: reads, writes, transactions and compaction.
+ * Implements etcd's KV service: reads, writes, transactions and compaction. One Raft group stores
+ * all keys. A call's permit holds the client's permissions, and the balancer memory that is
+ * reserved for the response.
  *
  * @param feed the shared reader of the group's history, which serves all watches
  */

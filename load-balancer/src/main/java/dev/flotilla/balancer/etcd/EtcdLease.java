@@ -21,10 +21,12 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Implements etcd's Lease service. Unlike in etcd, a lease is owned by the user who created it, and
- * access to other users' leases is restricted.
+ * access to other users' leases is restricted. A call's permit holds the client's permissions.
  */
 final class EtcdLease {
-  /** Estimated size of a page of up to 1,000 ids or keys. */
+  /**
+   * The memory to reserve for each further page of a response, which has up to 1,000 ids or keys.
+   */
   private static final int PAGE_BYTES = 64 << 10;
 
   private final EtcdStore store;

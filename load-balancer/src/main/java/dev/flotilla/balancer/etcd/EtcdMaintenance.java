@@ -56,7 +56,7 @@ record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaimer spac
   }
 
   private StatusResponse.Builder status(MvccAnswer.Read state) {
-    // JSON omits a size of 0, which clients treat as an error.
+    // The JSON gateway omits a size of 0, which clients treat as an error.
     long bytes = Math.max(1, state.result().getState().getBytes());
     return StatusResponse.newBuilder()
         .addAllErrors(
@@ -119,7 +119,8 @@ record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaimer spac
   }
 
   /**
-   * Returns the store's hash as 32 bits. The result is never 0, because JSON would omit that value.
+   * Returns the store's hash as 32 bits. The result is never 0, because the JSON gateway would omit
+   * that value.
    */
   private static int hash(MvccAnswer.Read state) {
     int hash = Long.hashCode(state.result().getState().getHash());

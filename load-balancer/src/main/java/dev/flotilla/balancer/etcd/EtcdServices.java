@@ -28,8 +28,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class EtcdServices implements AutoCloseable {
   /**
-   * The etcd version reported to clients. Some clients require it for progress requests, which
-   * older versions answered too early.
+   * The etcd version reported to clients. Some clients require it for watch progress requests,
+   * which older versions answered too early.
    */
   public static final String VERSION = "3.5.13";
 
@@ -50,6 +50,7 @@ public final class EtcdServices implements AutoCloseable {
    * @param clusterId hashed into the numeric cluster id that clients see
    * @param clientUrl the URL of this balancer's etcd port, such as {@code http://10.0.0.1:2379},
    *     which the member list advertises
+   * @param host the surrounding Flotilla cluster
    * @param access the users and roles, which clients can change through the Auth service
    * @param loop an event loop, which must run its tasks sequentially
    * @param network the network that the server of these services uses

@@ -19,8 +19,8 @@ import java.util.concurrent.CompletableFuture;
  * Sends commands and queries to the Raft group that stores etcd's keys. The returned futures fail
  * with etcd's errors.
  *
- * <p>The methods that take an {@link EtcdCall} check the client's permissions. The methods that
- * take {@link CallOptions} are for the balancer's own requests.
+ * <p>The methods that take an {@link EtcdCall} check the client's permissions, which the call's
+ * permit holds. The methods that take {@link CallOptions} are for the balancer's own requests.
  */
 record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   /** The maximum size of a request, which is the same as in etcd. */

@@ -32,7 +32,9 @@ public final class FastPathCall {
   /**
    * Executes the request.
    *
+   * @param permit the client's permissions and memory quota
    * @param deadline the client's deadline, or null to use the router's default timeout
+   * @param needsLeader whether the call fails instead of waiting while there is no Raft leader
    * @param done receives the response and OK, or null and the error; may be called on any thread
    */
   public void execute(

@@ -31,7 +31,10 @@ public interface HostCluster {
 
   String groupName();
 
-  /** Pins a checkpoint of the group, with every write that was acknowledged before the call. */
+  /**
+   * Opens a storage checkpoint of the group for reading, as a backup does, with every write that
+   * was acknowledged before the call.
+   */
   SourceCheckpoint checkpoint() throws SourceException;
 
   /** Returns the ids of the groups that store the hash-sharded keys of the Redis and HTTP APIs. */

@@ -13,8 +13,9 @@ import java.util.SequencedSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves one client's {@code LeaseKeepAlive} stream. Responses are sent in request order. State is
- * confined to the event loop.
+ * Serves one client's {@code LeaseKeepAlive} stream. Unlike in etcd, a lease is owned by the user
+ * who created it. A call's permit holds the client's permissions. Responses are sent in request
+ * order. State is confined to the event loop.
  */
 final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     implements StreamObserver<LeaseKeepAliveRequest> {
@@ -155,7 +156,10 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     loop.execute(this::end);
   }
 
-  /** No periodic leader check is needed: each renewal fails without a leader. */
+  /**
+   * Returns false. The stream need not be ended when the Raft group loses its leader, because each
+   * renewal then fails anyway.
+   */
   @Override
   boolean needsLeader() {
     return false;

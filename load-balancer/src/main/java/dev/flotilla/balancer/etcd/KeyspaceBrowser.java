@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists the keys, locks and leases of an etcd keyspace (the keys that one group serves over the
  * etcd API) page by page, for one dashboard request. The caller has the same permissions as on the
- * etcd port. The methods block, and throw etcd's errors as {@link io.grpc.StatusRuntimeException}.
+ * etcd port; its {@link Permit} holds them, and the memory reserved for the request. The methods
+ * block, and throw etcd's errors as {@link io.grpc.StatusRuntimeException}.
  */
 public final class KeyspaceBrowser {
   private static final int PAGE_BYTES = 1 << 20;
@@ -135,8 +136,9 @@ public final class KeyspaceBrowser {
   }
 
   /**
-   * Lists the caller's leases. The cursor is always one of these leases, so that it does not reveal
-   * the id of another user's lease.
+   * Lists the leases that the caller may see. A lease is owned by the user who created it. The
+   * cursor is always one of these leases, so that it does not reveal the id of another user's
+   * lease.
    *
    * @param after the last id of the previous page, or null for the first page
    */

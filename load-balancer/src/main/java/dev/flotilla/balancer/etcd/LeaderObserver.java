@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves etcd's {@code Election.Observe} call, which streams the current leader and then every
  * change of the leader or its value. The observer watches the leader's key through the feed, the
- * shared reader of the group's history. When that key is deleted, the observer reads the leader at
- * the revision of the deletion, so no leader is skipped. State is confined to the event loop.
+ * shared reader of the store's change events. When that key is deleted, the observer reads the
+ * leader at the revision of the deletion, so no leader is skipped. State is confined to the event
+ * loop.
  */
 final class LeaderObserver extends OpenCall<LeaderResponse> {
   private final ByteString name;
@@ -127,6 +128,8 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
     switch (error.getCode()) {
       case OUT_OF_RANGE -> readLeader(0); // compacted meanwhile
       case UNAVAILABLE, RESOURCE_EXHAUSTED -> {
+        // The client has asked to fail while there is no Raft leader, which is unrelated to the
+        // election's leader.
         if (call.needsLeader()) {
           fail(error);
         } else {

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Batches the lease renewals of all clients. One command is in flight at a time, and the next
- * contains the renewals queued meanwhile. This keeps the number of log entries small.
+ * Batches the etcd lease renewals of all clients. One Raft command is in flight at a time, and the
+ * next contains the renewals queued meanwhile. This keeps the number of log entries small.
  */
 final class LeaseRenewals {
   /** Attempts per command while the group is overloaded, 50 ms apart. */
@@ -66,8 +66,8 @@ final class LeaseRenewals {
         execute(renew.build()),
         (answer, error) -> {
           if (error != null && isOverloaded(error) && ++attempts < MAX_ATTEMPTS) {
-            // Retries, because an error would end the streams and all clients would reconnect
-            // simultaneously.
+            // Retries, because an error would end the clients' keep-alive streams and all clients
+            // would reconnect simultaneously.
             batch.reversed().forEach(waiting::addFirst);
             loop.retry(this::sendNext);
             return;

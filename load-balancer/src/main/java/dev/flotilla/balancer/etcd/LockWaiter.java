@@ -169,8 +169,8 @@ final class LockWaiter<A> extends OpenCall<A> {
   }
 
   /**
-   * Retries while there is no leader, unless the client wants an error. A call that is already
-   * queued also retries under overload, and keeps its place.
+   * Retries while there is no Raft leader, unless the client has set etcd's require-leader option.
+   * A call that is already queued also retries under overload, and keeps its place.
    */
   private void recover(Status error, Runnable retry) {
     if ((error.getCode() == Status.Code.UNAVAILABLE && !call.needsLeader())

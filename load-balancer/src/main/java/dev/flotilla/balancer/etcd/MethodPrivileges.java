@@ -15,7 +15,8 @@ import java.util.Map;
 
 /**
  * The privilege that each gRPC method of the etcd API requires. Key permissions are checked
- * separately.
+ * separately. In ascending order, the privileges are {@code ANYONE}, {@code USER}, {@code OPERATE}
+ * (cluster maintenance) and {@code ADMIN}.
  */
 public final class MethodPrivileges {
   private static final Map<String, Privilege> BY_SERVICE =

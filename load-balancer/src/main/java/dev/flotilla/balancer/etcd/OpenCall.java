@@ -13,7 +13,7 @@ import io.grpc.stub.StreamObserver;
 abstract class OpenCall<A> {
   final EtcdStore store;
 
-  /** The shared reader of the group's history, which serves all watches. */
+  /** The shared reader of the store's change events, which serves all watches. */
   final EventFeed feed;
 
   final TaskLoop loop;
@@ -36,7 +36,7 @@ abstract class OpenCall<A> {
     this.client.setOnCancelHandler(() -> loop.execute(this::end));
   }
 
-  /** Whether the call fails while there is no leader. */
+  /** Whether the call fails instead of waiting while the store's Raft group has no leader. */
   boolean needsLeader() {
     return call.needsLeader();
   }

@@ -11,8 +11,8 @@ import java.util.Set;
 
 /**
  * Tracks long-lived etcd calls, such as watch streams and waits for locks. All calls are ended on
- * shutdown, and calls that require a leader are ended when the group has none. All methods must be
- * called on the event loop.
+ * shutdown, and calls that require a leader are ended when the store's Raft group has none. All
+ * methods must be called on the event loop.
  */
 final class OpenCalls {
   private static final long TICK_NANOS = 1_000_000_000L;
@@ -26,7 +26,7 @@ final class OpenCalls {
 
   final EtcdStore store;
 
-  /** The shared reader of the group's history, which serves all watches. */
+  /** The shared reader of the store's change events, which serves all watches. */
   final EventFeed eventFeed;
 
   final TaskLoop loop;
@@ -72,6 +72,7 @@ final class OpenCalls {
   private void checkAll() {
     long now = loop.nanoTime();
     for (OpenCall<?> open : List.copyOf(calls)) {
+      // The client's login may have expired since the call was admitted.
       if (open.call.permit().caller().hasExpired()) {
         // On UNAVAILABLE a client reconnects, logs in again and resumes.
         open.fail(

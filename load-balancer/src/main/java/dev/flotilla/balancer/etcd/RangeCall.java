@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes one etcd {@code Range} request. The range is read in pages, all at the same revision,
- * and memory is reserved as the response grows.
+ * and memory is reserved through the call's permit (its admission to the balancer) as the response
+ * grows.
  */
 final class RangeCall {
   /** Size limit of a page. Its last value may exceed the limit. */
@@ -29,7 +30,8 @@ final class RangeCall {
   private static final int FIRST_PAGE_BYTES = 16 << 10;
 
   /**
-   * The factor by which a JSON response needs more memory, because of base64 and growing buffers.
+   * The factor by which a response through the JSON gateway needs more memory, because of base64
+   * and growing buffers.
    */
   private static final int JSON_FACTOR = 4;
 
@@ -127,7 +129,8 @@ final class RangeCall {
         neededBytes <= FIRST_PAGE_BYTES
             ? CompletableFuture.completedFuture(true)
             : memory.growTo(Math.min(neededBytes * memoryFactor, memory.maxBytes()), waitNanos);
-    // Only one large response may grow at a time. Discards the pages, waits, and starts again.
+    // Null means that another call holds the growth lock, which lets only one large response grow
+    // at a time. Discard the pages, wait for the lock, and start again.
     if (reserved == null) {
       dropPages();
       return whenGranted(memory.awaitGrowthLock(waitNanos), () -> readPage(pages.first()));

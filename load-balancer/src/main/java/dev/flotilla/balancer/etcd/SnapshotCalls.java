@@ -25,9 +25,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Serves etcd's {@code Maintenance.Snapshot} call by streaming a checkpoint of the group as an
- * {@link EtcdSnapshotFile}. Each call runs on a virtual thread, which reads from the node only as
- * fast as the client consumes the bytes.
+ * Serves etcd's {@code Maintenance.Snapshot} call by streaming a checkpoint of the store's Raft
+ * group as an {@link EtcdSnapshotFile}. Each call runs on a virtual thread, which reads from a node
+ * (the checkpoint's source) only as fast as the client consumes the bytes. A call's permit holds
+ * the client's permissions.
  */
 final class SnapshotCalls implements AutoCloseable {
   /**

@@ -24,7 +24,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves one client's etcd {@code Watch} stream, which multiplexes any number of watches. Requests
  * are handled one at a time, so responses keep their order. State is confined to the event loop of
- * the feed, the shared reader of the group's history.
+ * the feed, the shared reader of the store's change events. A call's permit holds the client's
+ * permissions and memory quota.
  */
 final class WatchStream extends OpenCall<WatchResponse> implements StreamObserver<WatchRequest> {
   /** Messages up to this size need no memory reservation; flow control limits their number. */
@@ -67,10 +68,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   /** Whether the process-wide budget for unread messages is exhausted. */
   private boolean budgetExhausted;
 
-  /**
-   * The revision that all watches must reach before the next progress response, or 0 if none was
-   * requested.
-   */
+  /** The revision that all watches must reach before the pending progress request is answered. */
   private long progressRevision;
 
   /** The highest revision that this stream has reported to the client. */

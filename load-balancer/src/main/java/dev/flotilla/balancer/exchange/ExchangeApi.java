@@ -27,9 +27,10 @@ import java.util.concurrent.LinkedBlockingQueue;
 
 /**
  * Serves {@code POST /v1/exchange}, in which the Java client sends a batch of protobuf calls (an
- * exchange). The calls run concurrently, and each response is written as soon as it is ready. A
- * call holds its admission permit until then, so a caller that reads slowly delays only its own
- * calls.
+ * exchange). A call reads, writes or watches either the sharded keys or a keyspace (an etcd-style
+ * MVCC store in one group). The calls run concurrently, and each response is written as soon as it
+ * is ready. A call holds its admission permit until then, so a caller that reads slowly delays only
+ * its own calls.
  */
 public final class ExchangeApi {
   private final KvService service;
@@ -111,6 +112,8 @@ public final class ExchangeApi {
     try {
       for (int written = 0; written < all.size(); written++) {
         while (started < all.size()) {
+          // The batch's own permit covers one call at a time. Each further concurrent call needs
+          // admission.
           Permit permit = running.isEmpty() ? batch.sequentialChild() : batch.tryConcurrentChild();
           if (permit == null) {
             break; // continue after a call completes

@@ -31,15 +31,17 @@ record ExchangeCalls(
     KvService service, MergingScan scanner, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
 
   /**
-   * The highest revision that an import may assign to a key (restore) without permission to write
-   * all keys. Revisions are counted per slot, so restoring one also raises the future revisions of
-   * other users' keys. This limit leaves headroom below 2^53.
+   * The highest revision that a put may set explicitly without permission to write all keys.
+   * Imports use such puts to restore their keys' original revisions. Revisions are counted per
+   * slot, so restoring one also raises the future revisions of other users' keys. This limit leaves
+   * headroom below 2^53, up to which a double represents every integer.
    */
   private static final long MAX_RESTORED_REVISION = 1L << 52;
 
   /**
-   * Caps a call's timeout. This bounds the waits that the router does not limit: for memory, and
-   * for a watch's start position.
+   * Caps a call's timeout. This bounds the waits that the router does not limit: for response
+   * memory from admission control, and for the groups' current log positions at which a watch
+   * starts.
    */
   private static final long MAX_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -134,6 +136,7 @@ record ExchangeCalls(
   private CompletableFuture<Answer.Builder> execute(
       Call call, KvRequest request, Permit permit, CallOptions options) {
     return switch (request) {
+      // A read does not enforce the limit on the key's size.
       case KvRequest.Read get -> encode(permit.readWithoutKeyLimit(get, options));
       case KvRequest.Scan scan ->
           withPageMemory(

@@ -118,7 +118,8 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
       return events(
           requireKeyspace(call.getGroup()), query.getEvents(), call.getMinIndex(), permit, options);
     }
-    // A state query returns the group's current revision, size and hash.
+    // A state query returns the group's oldest and newest revision, and the size and hash of its
+    // data.
     if (!query.hasState()) {
       throw new IllegalArgumentException("an exchange does not take this query");
     }
@@ -223,6 +224,10 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
     });
   }
 
+  /**
+   * Runs the action unless it was refused, and records the outcome in the load statistics and the
+   * slow log.
+   */
   private static CompletableFuture<Answer.Builder> runRecorded(
       KvAnswer.@Nullable Failed refused,
       TrackedOperation operation,

@@ -75,7 +75,10 @@ record ExchangeWatches(KeyFeeds feeds) {
         .whenComplete((_, _) -> watch.close());
   }
 
-  /** Starts a watch. This method must be called on the connection's event loop. */
+  /**
+   * Starts a watch, which admission control counts as a long-lived ({@code WAITING}) request. This
+   * method must be called on the connection's event loop.
+   */
   WebResponse open(WebRequest request, WatchKeys call) {
     KeyInterval keys =
         keys(call.getRange()).orElseThrow(() -> HttpProblem.badRequest(INVALID_RANGE_MESSAGE));

@@ -42,9 +42,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Serves one HTTP/1.1 connection, one request at a time. A request is dispatched to one of the
- * port's routes or to its {@link WebApplication}. Everything except blocking handlers runs on the
- * connection's event loop.
+ * Serves one HTTP/1.1 connection, one request at a time. A request is dispatched either directly to
+ * a route's handler or to the {@link WebApplication} (Spring); {@code port} holds both for all
+ * connections of a listening port. Everything except blocking handlers runs on the event loop.
  *
  * <p>Slow senders and readers are disconnected: after a grace period a request must arrive, and a
  * response must be read, at {@link #MIN_BYTES_PER_SECOND} on average.
@@ -250,7 +250,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     try {
       Caller caller =
           authenticator.authenticate(incoming.head().headers(), policy.level(), incoming.path());
-      // Stored first, so that the request is released if it is refused.
+      // The permit counts as in flight only from admit() on. The request is stored first, so that
+      // its permit is released if it is refused.
       request = new WebRequest(this, incoming, policy, port.admission.newUncountedPermit(caller));
       request.admit();
     } catch (HttpProblem e) {

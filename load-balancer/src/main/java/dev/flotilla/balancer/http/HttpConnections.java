@@ -33,7 +33,7 @@ public final class HttpConnections implements AutoCloseable {
   static final int MAX_HEADER_BYTES = 32 << 10;
   private static final int MAX_CONNECTIONS = 10_000;
 
-  /** The maximum number of connections from one address. */
+  /** The maximum number of connections from one address, which is a fixed fraction of the total. */
   static final int MAX_CALLER_CONNECTIONS = MAX_CONNECTIONS / AdmissionLimits.CALLER_SHARE;
 
   private static final int KEEP_ALIVE_SECONDS = 60;
@@ -44,7 +44,10 @@ public final class HttpConnections implements AutoCloseable {
 
   final Routes routes;
 
-  /** The application that serves the remaining paths, or null if the routes serve all requests. */
+  /**
+   * The application that serves the requests not taken by {@link #routes}, or null if there is
+   * none.
+   */
   final @Nullable WebApplication application;
 
   final HostAndOriginCheck hostAndOriginCheck;

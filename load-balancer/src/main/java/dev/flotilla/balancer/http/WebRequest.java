@@ -168,9 +168,9 @@ public final class WebRequest {
   }
 
   /**
-   * Completes the body, and counts an operator's request or health probe as in flight. Such
-   * requests are small and count only once fully received, so stalled senders cannot exhaust their
-   * limit.
+   * Completes the body, and counts a health probe ({@code PROBE}) or an operator's request ({@code
+   * QUERY}) as in flight. Such requests are small and count only once fully received, so stalled
+   * senders cannot exhaust their limit.
    *
    * @throws HttpProblem with status 429 if too many are in flight
    */

@@ -26,9 +26,9 @@ import java.net.UnknownHostException;
 public final class WebServer implements AutoCloseable {
 
   /**
-   * The maximum length of a request line, as a multiple of the maximum key size. A listing has four
-   * keys (prefix, start, end and cursor), and percent-encoding needs up to three characters per
-   * byte.
+   * The maximum length of a request line, as a multiple of the maximum key size. The URL of a key
+   * scan has up to four keys (prefix, start, end and cursor), and percent-encoding needs up to
+   * three characters per byte.
    */
   private static final int REQUEST_LINE_KEY_FACTOR = 12;
 

@@ -18,9 +18,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Executes commands with the checks of {@link LeasePermissions}, for protocols other than etcd's.
- * One rule is stricter than in the etcd API: a key may be attached only to a lease that the caller
- * owns.
+ * Executes commands on a group's etcd-compatible store after checking, with {@link
+ * LeasePermissions}, that the caller may use their leases. This class serves protocols other than
+ * etcd's, and one rule is stricter than in the etcd API: a key may be attached only to a lease that
+ * the caller owns.
  *
  * @param remainingOptions supplies the call's options with the remaining timeout
  */
@@ -33,6 +34,7 @@ public record LeaseCheckingExecutor(
    *
    * @param command a command that admission control has authorised; a renewal must have exactly one
    *     lease
+   * @param permit the request's admission, which carries the caller's identity and permissions
    */
   public CompletableFuture<MvccAnswer> execute(Command command, Permit permit) {
     return authorize(new LeasePermissions(permit, this), command)

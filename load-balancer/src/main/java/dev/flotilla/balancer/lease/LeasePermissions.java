@@ -31,7 +31,10 @@ public final class LeasePermissions {
   /** The maximum number of leases in one command. Checking each lease costs a read. */
   private static final int MAX_LEASES = 256;
 
-  /** The protocol-specific parts of a check: reading from the group, and creating errors. */
+  /**
+   * The parts of a check that depend on the client's protocol: reading from the Raft group that
+   * stores the leases, and creating errors.
+   */
   public interface Protocol {
     /** Reads linearizably, whatever the caller's permissions. */
     CompletableFuture<MvccAnswer.Read> read(Query query);
@@ -97,8 +100,8 @@ public final class LeasePermissions {
   }
 
   /**
-   * Returns whether the caller may see a lease of the page. Checking a lease without an owner costs
-   * a read, unless the caller may use all leases.
+   * Returns whether the caller may see one lease in a page of a lease listing. Checking a lease
+   * without an owner costs a read, unless the caller may use all leases.
    */
   public CompletableFuture<Boolean> isVisible(LeasePage page, int index) {
     boolean all = mayUseAll();

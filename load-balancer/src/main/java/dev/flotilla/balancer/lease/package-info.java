@@ -1,6 +1,7 @@
 /**
- * Access control for etcd-style leases, shared by all protocols. Admission control cannot make
- * these checks on its own, because they require reading the lease's owner and keys from the group.
+ * Access control for etcd-style leases, shared by all protocols. The balancer's general permission
+ * check sees only the request, whereas these checks must read a lease's owner and keys from the
+ * Raft group that stores it.
  */
 @NullMarked
 package dev.flotilla.balancer.lease;

@@ -46,7 +46,10 @@ import org.jspecify.annotations.Nullable;
 public final class ClusterLoad implements OperationListener, AutoCloseable {
   private static final long SECOND_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** How long a stopping balancer waits for the aggregators to acknowledge its final report. */
+  /**
+   * How long a stopping balancer waits for the aggregators to acknowledge its final report, which
+   * announces that it is leaving.
+   */
   private static final long FINAL_REPORT_TIMEOUT_MILLIS = 300;
 
   /**
@@ -76,7 +79,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private final long incarnation;
 
   /**
-   * This balancer's name. The name and id are empty until {@link #start}, when the port is known.
+   * This balancer's display name. The id adds the listen address to make the name unique. Both are
+   * empty until {@link #start}, when the port is known.
    */
   private volatile String name = "";
 

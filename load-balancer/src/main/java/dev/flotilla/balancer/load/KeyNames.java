@@ -31,8 +31,8 @@ public final class KeyNames {
   }
 
   /**
-   * Returns whether the reader may see the name. A truncated name requires permission for all keys
-   * with that prefix.
+   * Returns whether the reader may see the name. Long names are recorded truncated, and such a name
+   * requires permission for all keys with that prefix.
    */
   public static boolean mayRead(Permissions reader, ByteString name) {
     return isTruncated(name) ? reader.mayRead(KeyInterval.ofPrefix(name)) : reader.mayRead(name);
@@ -60,8 +60,9 @@ public final class KeyNames {
   /**
    * Returns the key as a report shows it, without its name and slot if the reader may not read it.
    *
-   * @param keyspace the id of the etcd group that stores the key, or a constant for sharded keys;
-   *     see {@link OperationRecord#keyspace}
+   * @param keyspace for a key of the etcd API, the id of the one Raft group that stores it;
+   *     otherwise a constant, such as {@code SHARDED} for a key that is assigned by slot; see
+   *     {@link OperationRecord#keyspace}
    */
   ShownKey show(int keyspace, ByteString name) {
     boolean hasSlot = keyspace == OperationRecord.SHARDED && !isTruncated(name);

@@ -34,7 +34,10 @@ final class LoadCounter implements OperationListener {
    */
   private static final int STRIPES = 32;
 
-  /** The number of top rows to keep per second, for each kind of row and each ranking measure. */
+  /**
+   * The number of top rows to keep per second, for each kind of row and each ranking measure
+   * (calls, bytes and time).
+   */
   private static final int TOP_ROWS = 64;
 
   private static final List<LoadKind> HIGH_CARDINALITY_KINDS =
@@ -134,7 +137,7 @@ final class LoadCounter implements OperationListener {
       counts[protocol.ordinal()].addTo(sums, protocol);
       totals[protocol.ordinal()].add(counts[protocol.ordinal()]);
     }
-    // The scope of a group's row is the group's id.
+    // Rows are keyed by a name and a numeric scope, which for a group is its id.
     sums.rows(LoadKind.LOAD_KIND_GROUP)
         .forEach((group, row) ->
             groupTotals.computeIfAbsent(group.scope(), _ -> new Sums()).add(row, 1));

@@ -23,8 +23,8 @@ import java.util.stream.Stream;
 
 /**
  * Exports the Prometheus metrics of this balancer's own operations, by protocol and by group. The
- * values are up to one second old. The cause of a slow operation is the phase in which it spent the
- * most time.
+ * values are up to one second old. The cause of a slow operation is the phase, such as queueing or
+ * committing, in which it spent the most time.
  */
 public final class LoadMetrics {
   private static final String PREFIX = "flotilla_balancer_";

@@ -64,8 +64,8 @@ public interface OperationRecord {
   }
 
   /**
-   * Returns where the keys are stored: the id of an etcd group, {@link #SHARDED} or {@link
-   * #SHARDED_RANGE}.
+   * Returns where the keys are stored: for the etcd API, whose keys are not sharded, the id of
+   * their Raft group; otherwise {@link #SHARDED} or {@link #SHARDED_RANGE}.
    */
   int keyspace();
 
@@ -77,6 +77,7 @@ public interface OperationRecord {
    */
   ByteString key(int index);
 
+  /** Returns the prefix that the protocol adds to its keys, such as that of a Redis database. */
   default ByteString keyPrefix() {
     return ByteString.EMPTY;
   }
@@ -119,7 +120,10 @@ public interface OperationRecord {
    */
   long nanos();
 
-  /** Returns the duration broken down by phase. This method allocates. */
+  /**
+   * Returns the duration broken down by phase, such as queueing or committing. This method
+   * allocates.
+   */
   TimeSpent timeSpent();
 
   /**

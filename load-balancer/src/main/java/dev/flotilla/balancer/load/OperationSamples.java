@@ -45,8 +45,8 @@ final class OperationSamples {
     ByteString key = ByteString.EMPTY;
 
     /**
-     * The id of the etcd group that stores the key, or {@code SHARDED} for a hash-sharded key, or
-     * {@code SHARDED_RANGE} for the start of a range of those.
+     * The id of the Raft group for a key of the etcd API, which is not sharded, or {@code SHARDED}
+     * for a hash-sharded key, or {@code SHARDED_RANGE} for the start of a range of those.
      */
     int keyspace;
 
@@ -67,6 +67,10 @@ final class OperationSamples {
 
     long bytes;
     long nanos;
+
+    /**
+     * The factor by which the operation's size and duration raise its probability of being kept.
+     */
     long importance;
 
     void clearReferences() {

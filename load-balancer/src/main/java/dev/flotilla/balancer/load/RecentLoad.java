@@ -32,7 +32,7 @@ public record RecentLoad(
     Map<Integer, Rates> byGroup = new HashMap<>();
     table
         .rows(LoadKind.LOAD_KIND_GROUP)
-        // The scope of a group's row is the group's id.
+        // Rows are keyed by a name and a numeric scope, which for a group is its id.
         .forEach((group, sums) -> byGroup.put(group.scope(), Rates.of(sums)));
     return new RecentLoad(Rates.of(table.total()), byGroup, table.latencies(), direct, sources);
   }

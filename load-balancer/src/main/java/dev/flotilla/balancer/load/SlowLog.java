@@ -118,7 +118,8 @@ final class SlowLog implements OperationListener {
             .setCommand(operation.command().replace('|', ' '))
             .setScript(Objects.requireNonNullElse(operation.script(), ""))
             .setArguments(operation.argumentCount())
-            // The id of the etcd group that stores the keys, or a constant for hash-sharded keys.
+            // The id of the Raft group for keys of the etcd API, or a constant for hash-sharded
+            // keys.
             .setKeyspace(operation.keyspace())
             .setKeyCount(operation.keyCount())
             .setConnection(operation.connection())

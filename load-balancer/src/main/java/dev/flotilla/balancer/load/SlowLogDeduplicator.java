@@ -18,6 +18,8 @@ final class SlowLogDeduplicator {
   /**
    * The key by which operations are deduplicated. It includes the command and script, so that a
    * slow script is not suppressed by the commands that were delayed with it.
+   *
+   * @param cause the phase, such as queueing, in which the operation spent the most time
    */
   private record BurstKey(
       String connection, String command, @Nullable String script, LatencyPhase cause) {}

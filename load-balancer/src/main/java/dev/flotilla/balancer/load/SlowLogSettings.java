@@ -28,6 +28,8 @@ public final class SlowLogSettings implements AutoCloseable {
   private final SlowLog log;
   private final @Nullable MetaStore meta;
   private final IntSupplier featureLevel;
+
+  /** The watch on the settings' key. */
   private final @Nullable MetaFollower follower;
 
   /** The revision of the settings that were last applied to the log. Guarded by this. */

@@ -10,7 +10,7 @@ import java.util.Map;
  * The latency breakdown of an operation by phase ({@link LatencyPhase}).
  *
  * @param nanos the duration of each phase that took any time, in enum order
- * @param restarts the number of times that the operation was restarted
+ * @param restarts the number of times that the operation was retried within the balancer
  * @param group the id of the group that the operation last waited for, or 0 if there is none
  */
 public record TimeSpent(Map<LatencyPhase, Long> nanos, int restarts, int group) {
@@ -22,8 +22,8 @@ public record TimeSpent(Map<LatencyPhase, Long> nanos, int restarts, int group) 
 
   /**
    * Creates a breakdown whose phases add up to {@code totalNanos}. Time before the timer started
-   * counts as queueing. If the operation was shorter than its batch's shared timer, all phases are
-   * scaled down proportionally.
+   * counts as queueing. Operations that run as one batch share a timer; if that has measured more
+   * than the total, all phases are scaled down proportionally.
    */
   public static TimeSpent of(PhaseTimer timer, long totalNanos, long endNanos) {
     long[] measured = timer.nanosUntil(endNanos);

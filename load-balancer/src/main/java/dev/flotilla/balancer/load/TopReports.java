@@ -36,8 +36,9 @@ final class TopReports {
   /**
    * Creates a builder for one report.
    *
-   * @param table the load, as rates per second. Each row has a name and a numeric scope: a group's
-   *     id, a key's etcd group (or a constant for sharded keys), or 1 for an anonymous caller
+   * @param table the load, as rates per second. Each row has a name and a numeric scope: for a
+   *     group, its id; for a key, its Raft group's id if it belongs to the etcd API, or else a
+   *     constant; for a caller, 1 if anonymous
    */
   TopReports(LoadTable table, KeyNames names, int rows) {
     this.table = table;

@@ -116,7 +116,7 @@ public final class AccessController {
   /**
    * Requires the feature level (the cluster-wide version) of release 0.6. Until that upgrade is
    * finalized, balancers of release 0.5 may still run, and they would ignore a role's ban on mass
-   * deletion.
+   * deletion, such as a delete by prefix.
    */
   private void requireMassDeletionBanSupport() {
     if (service.layout().level() < Levels.V0_6) {

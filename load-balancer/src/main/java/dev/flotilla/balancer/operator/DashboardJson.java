@@ -56,8 +56,8 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.set("hotSlots", JsonBody.of(HotSlot.listFrom(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));
-    // Records of Redis commands that exceeded a limit contain key names, so they are redacted per
-    // reader and are not part of the shared snapshot.
+    // Refusals are records of Redis commands that exceeded a limit. They contain key names, so they
+    // are redacted per reader and are not in the status snapshot, which all readers share.
     var refusals = operator.load().limitRefusals(reader);
     Diagnosis diagnosis =
         refusals.isEmpty()
@@ -190,6 +190,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .put("fsyncP99Micros", node.getFsyncP99Micros());
   }
 
+  /** Returns the rates and latencies of this balancer's requests to the groups. */
   private static ObjectNode balancer(Traffic traffic) {
     ObjectNode json = JsonBody.object();
     ObjectNode rates = json.putObject("rates");
@@ -201,8 +202,9 @@ record DashboardJson(KvService service, OperatorServices operator) {
   }
 
   /**
-   * Returns the rates and latencies of client operations at all balancers, counted before any
-   * batching. The field "direct" is the request rate of clients that bypass the balancers.
+   * Returns the rates and latencies of client operations at all balancers, counted before they are
+   * batched into requests to the groups. The field "direct" is the request rate of clients that
+   * bypass the balancers.
    */
   private static ObjectNode load(Traffic traffic) {
     ObjectNode json = operations(traffic.clientLoad().total());

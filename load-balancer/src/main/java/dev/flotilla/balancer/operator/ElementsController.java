@@ -24,8 +24,8 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Serves the elements of a Redis collection page by page, for the dashboard. A collection is stored
- * as a root record and parts (sub-records, such as the pages of its B+tree). Each read passes
- * admission control.
+ * as a root record and parts (sub-records, such as the pages of its B+tree). Each read runs under
+ * the request's permit from admission control.
  */
 @RestController
 public final class ElementsController {

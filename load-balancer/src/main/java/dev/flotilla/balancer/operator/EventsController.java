@@ -102,7 +102,8 @@ public final class EventsController {
     }
     ClusterWatch.Snapshot snapshot = update.snapshot();
     if (snapshot != null) {
-      // The permit is used only to look up the caller's current permissions.
+      // Admission control issues a permit per request. This one counts against no limit, and only
+      // supplies the caller's current permissions.
       writeEvent(
           out,
           "event: cluster",

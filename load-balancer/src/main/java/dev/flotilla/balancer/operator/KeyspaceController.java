@@ -121,6 +121,7 @@ public final class KeyspaceController {
             .orElseThrow(() -> HttpProblem.notFound("the cluster has no such etcd keyspace"));
     Page<T, ?> page;
     try {
+      // The request's permit from admission control authorises the reads.
       page = read.apply(new KeyspaceBrowser(keyspaces, chosen.id(), request.permit()));
     } catch (StatusRuntimeException e) {
       throw problem(e);

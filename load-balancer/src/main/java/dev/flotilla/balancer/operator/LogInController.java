@@ -35,7 +35,8 @@ public final class LogInController {
   }
 
   /**
-   * Returns the current user and its permissions. The user is null if authentication is disabled.
+   * Returns the current user, its privilege level and its key ranges. The user is null if
+   * authentication is disabled.
    */
   @GetMapping
   ObjectNode currentUser(WebRequest request) {

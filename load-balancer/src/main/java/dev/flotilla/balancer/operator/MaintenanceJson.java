@@ -27,6 +27,7 @@ final class MaintenanceJson {
 
   private MaintenanceJson() {}
 
+  /** Adds the data from a snapshot of the cluster's status. */
   static void addTo(ObjectNode json, Snapshot snapshot) {
     Overview overview = snapshot.cluster().overview();
     PlacementReport placement = snapshot.placement();

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * nodes are contacted only if the node that responded last is unresponsive. Thread-safe.
  */
 public final class NodeReachability {
-  // One unresponsive node must not use up the one-second probe timeout of the documented HAProxy
-  // configuration.
+  // One unresponsive node must not use up the one second after which a proxy's health check times
+  // out, as in the manual's HAProxy example.
   private static final long ONE_NODE_MILLIS = 300;
   private static final long ALL_NODES_MILLIS = 1_500;
 

@@ -30,6 +30,10 @@ import tools.jackson.databind.node.ObjectNode;
  * Serves the health probes for liveness, node reachability and readiness. The probes are plain
  * routes instead of controller methods, because they must work before the Spring context has
  * started.
+ *
+ * @param watch polls the nodes' status, and diagnoses problems
+ * @param reachesMajority whether a majority of at least one group has recently responded to this
+ *     balancer
  */
 public record Probes(
     KvService service,
@@ -74,8 +78,8 @@ public record Probes(
     ArrayNode groups = JsonBody.array();
     ArrayNode notReady = JsonBody.array();
     Map<GroupView, CompletableFuture<KvAnswer>> reads = new LinkedHashMap<>();
-    // Refreshes the feature level, so that a ready balancer supports an upgrade that has just been
-    // finalized.
+    // Finalizing an upgrade raises the feature level. Refresh the level, so that a ready balancer
+    // offers the new features.
     CompletableFuture<Void> levelRefresh = service.refreshLevel();
     // Uses one slot table for both the slot count and the key search, because a group may lose its
     // last slot in between.

@@ -45,11 +45,12 @@ public final class StatusController {
 
   /**
    * Queries the nodes, and returns the cluster's status, including each group's leader, term and
-   * members. The field "ringEpoch" is the version of the slot assignment, and a backup target is a
-   * storage location.
+   * members. The field "ringEpoch" is the version of the slot assignment, "locks" counts the keys
+   * that transactions have locked, and a backup target is a storage location.
    */
   @GetMapping("/api/status")
   ObjectNode status(WebRequest request) {
+    // The watch is the periodic status poller, and the monitor queries the nodes on demand.
     ClusterView cluster = KvCalls.await(operator.watch().fetchView(operator.monitor()));
     ObjectNode json =
         JsonBody.object()

@@ -166,7 +166,7 @@ public final class TopologyController {
     return changePlacement(request, text, dryRun -> operations().setPlacement(settings, dryRun));
   }
 
-  /** Keeps a group's replicas on their nodes, except for repairs and drains. */
+  /** Keeps a group's replicas on their nodes, unless a node fails or is drained. */
   @PutMapping("/api/placement/pinned/{name}")
   PlacementReport pin(@PathVariable("name") String name, WebRequest request) {
     String text = "pin " + JsonBody.truncate(name);
@@ -323,6 +323,7 @@ public final class TopologyController {
       throw problem;
     }
     admission.audit().logAdminAction(request.caller(), auditText, summary.apply(result));
+    // Show the change in the dashboard's event log.
     if (changed.test(result)) {
       operator
           .watch()

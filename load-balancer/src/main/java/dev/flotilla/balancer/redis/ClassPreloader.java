@@ -14,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads and verifies classes before their first use. A standby balancer would otherwise do that on
- * its event loop, in the middle of a failover.
+ * Loads and verifies classes before their first use. A balancer that has had no traffic would
+ * otherwise do that on its event loop, just when clients fail over to it.
  */
 public final class ClassPreloader {
   private static final Logger log = LoggerFactory.getLogger(ClassPreloader.class);
@@ -25,8 +25,8 @@ public final class ClassPreloader {
 
   /** Preloads the packages through which a Redis command passes. */
   public static void preloadCommandPath() {
-    // The first command is often slow enough for the slow log, whose protobuf map field needs the
-    // descriptors loaded.
+    // The first command is often slow enough to be recorded for SLOWLOG. Such an entry has a
+    // protobuf map field, which needs the descriptors loaded.
     var _ = SlowEntry.getDescriptor();
     for (Class<?> member :
         List.of(ClassPreloader.class, RedisCommands.class, Layout.class, Command.class)) {

@@ -30,9 +30,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
 /**
- * Implements Redis's CLIENT subcommands for the connections of this balancer. Users can list and
- * close their own connections. Listing other users' connections requires the privilege {@code
- * OBSERVE}, and closing them {@code OPERATE}.
+ * Implements Redis's CLIENT subcommands for the connections of this balancer. They are local
+ * commands, which run on the connection's event loop. Users can list and close their own
+ * connections. Listing other users' connections requires the privilege {@code OBSERVE}, and closing
+ * them {@code OPERATE}.
  */
 final class ClientCommands {
   private static final int MAX_NAME_BYTES = 1 << 10;
@@ -55,7 +56,10 @@ final class ClientCommands {
         DEFAULT_FLAGS);
   }
 
-  /** Registers the subcommands that do not concern keys, which the Sentinel port has too. */
+  /**
+   * Registers the subcommands that do not concern keys. The port on which the balancer emulates
+   * Redis Sentinel offers these too.
+   */
   void registerCommon(LocalCommands local) {
     local.table().group(CommandGroup.CONNECTION).container("CLIENT", "Manages connections.");
     local.add(
@@ -166,7 +170,8 @@ final class ClientCommands {
 
   private static Reply setNoEvict(RedisClient client, List<ByteString> args) {
     boolean on = isOn(args.get(2));
-    // NO-EVICT is privileged, because other users' connections would be closed instead.
+    // NO-EVICT is privileged, because other users' connections would be closed instead when memory
+    // runs out.
     if (on && !client.identity.hasPrivilege(Privilege.OPERATE)) {
       throw new CommandError(
           "NOPERM this user has no permissions to run the 'client|no-evict' command");

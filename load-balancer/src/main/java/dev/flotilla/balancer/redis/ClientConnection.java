@@ -11,10 +11,13 @@ import org.jspecify.annotations.Nullable;
 interface ClientConnection extends SessionConnection {
   RedisClient client();
 
-  /** Writes pending replies, and submits the commands that were waiting for them. */
+  /** Writes pending replies, and submits the received commands that backpressure had held back. */
   void processPending();
 
-  /** Retries admission control for the command that is waiting for capacity. */
+  /**
+   * Retries the next command, if admission control (the limits on memory and operations in flight)
+   * had no capacity for it.
+   */
   void retryAdmission();
 
   /** Enforces the connection's timeouts. This method is called once per second. */

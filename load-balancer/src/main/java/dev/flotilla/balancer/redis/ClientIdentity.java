@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The authentication state of a Redis connection, based on its TLS certificate or the token that it
- * sent with AUTH. As on the other ports, a token takes effect only while authentication is enabled;
- * otherwise a TLS port requires a certificate. Permissions are looked up for each command, so
- * revocation and expiry apply immediately.
+ * sent with AUTH. As with the balancer's other protocols, a token takes effect only while
+ * authentication is enabled; otherwise a TLS port requires a certificate. Permissions are looked up
+ * for each command, so revocation and expiry apply immediately.
  */
 final class ClientIdentity {
   static final String DEFAULT_USER = "default";
@@ -54,6 +54,7 @@ final class ClientIdentity {
       return trail.logOperation(caller, auditName(command), keys);
     }
 
+    /** Returns whether the user may delete keys in bulk, as with FLUSHDB. */
     @Override
     public boolean mayMassDelete() {
       return granted.mayMassDelete();

@@ -16,10 +16,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Passes a Redis connection's commands from its reader to its session, with backpressure. A command
- * waits until admission control has capacity for it, and is rejected if the wait times out. To
- * avoid deadlock, a partly received command may instead continue on a loan (one of a few permits to
- * use memory without a reservation).
+ * Passes a Redis connection's commands from its reader to its session (the queue that executes them
+ * in order), with backpressure. A command waits until admission control has reserved memory and
+ * capacity for it, and is rejected if the wait times out. To avoid deadlock, a partly received
+ * command may instead continue on a loan (one of a few permits to use memory without a
+ * reservation). A {@link PortCommand} is a command's entry in the Redis port's command table.
  */
 final class CommandIntake {
   private static final Reply RULES_NOT_LOADED =
@@ -56,11 +57,12 @@ final class CommandIntake {
   /** The time at which the wait began, or the connections that hold loans last made progress. */
   private long progressNanos;
 
+  /** The last reading of the counter that rises when connections that hold loans make progress. */
   private long seenProgress;
 
   /**
-   * This connection's position in the loop's wait queue, or 0 if it has none. The position is kept
-   * for a whole command or MULTI.
+   * This connection's position among those of its event loop that wait for admission, or 0 if it
+   * has none. The position is kept for a whole command or MULTI.
    */
   private long queuePosition;
 
@@ -205,11 +207,10 @@ final class CommandIntake {
 
   private boolean submit(Decoded.Command decoded, boolean isNextInLine, long now) {
     PortCommand command = service.find(decoded.arguments());
-    var _ = client.identity.permit(); // charges the current principal from here on
+    var _ = client.identity.permit(); // charges resource use to the current user
     if ((retriesRead && !memory.mayRetryRead(isNextInLine)) || !hasMemory(isNextInLine)) {
       return awaitMemory(now);
     }
-    // The size limits are kept with the overflow memory, the pool from which loans are made.
     InputLimits limits = clients.memoryLimits().inputLimits;
     if (command != null
         && decoded.arguments().size() > limits.maxKeys()
@@ -265,8 +266,9 @@ final class CommandIntake {
   }
 
   /**
-   * Returns whether the command counts against the limit of operations in flight. While the session
-   * is refusing the rest of a pipeline, only subscription changes count.
+   * Returns whether the command counts against the limit of operations in flight. After a transient
+   * error, the session refuses the rest of the pipeline, and only subscription changes count
+   * meanwhile.
    */
   private boolean countsAsOperation(CommandSpec command) {
     return command.needsCluster()
@@ -280,8 +282,8 @@ final class CommandIntake {
 
   /**
    * Works like {@link #rejectIfTimedOut}, but restarts the timeout whenever the connections that
-   * hold loans make progress, and while a large command is paused until another large command or
-   * reply finishes.
+   * hold loans make progress. The timeout also restarts while the reading of a large command has to
+   * wait for another large command or reply to finish.
    */
   private boolean awaitMemory(long now) {
     long progress = memory.loanProgress(retriesRead);

@@ -82,6 +82,7 @@ final class CommandMonitors {
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }
+    // The callback that ends MONITOR mode is set only while the client is in that mode.
     if (client.endMonitor == null) {
       if (monitors.size() == MAX_MONITORS) {
         throw new CommandError("ERR this balancer has " + MAX_MONITORS + " monitors already");

@@ -108,7 +108,8 @@ final class CommandReader {
   /**
    * Decodes up to the end of a command or of one buffer. The reader must not be empty.
    *
-   * @param retainedBytes the memory that the session retains for a queued MULTI and watched keys
+   * @param retainedBytes the memory that the connection retains for a queued MULTI and watched
+   *     keys, which counts against the command's size limit
    */
   void decode(boolean authenticated, long retainedBytes, long nowNanos) {
     ByteBuffer bytes = unread == null ? buffers.element().nioBuffer() : unread;

@@ -47,7 +47,8 @@ final class CommandService {
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
-    // In legacy mode, INFO reports memory as release 0.5 did, without the storage quotas.
+    // With the legacy INFO setting, INFO reports memory as release 0.5 did, instead of deriving it
+    // from the storage quotas.
     MemoryInfo memory =
         new MemoryInfo(clients.hasLegacyInfo() ? List::of : host.quotas()::statuses);
     new ServerSettings(host, clients, slowLog, this::engine, memory, port).register(local);
@@ -66,7 +67,8 @@ final class CommandService {
                 host.watches(),
                 clients::redisRelease),
             host.admission()::conservativeMaxValueBytes,
-            // The limits for commands, scripts and MULTIs that exceed an ordinary transaction.
+            // The limits for large jobs: commands, scripts and MULTIs that exceed the size limits
+            // of an ordinary transaction.
             clients.memoryLimits().largeJobs.withRemainingQuota(host.quotas()::remainingBytes),
             clients.metrics());
     clients.loops().forEach(loop -> sessionContexts.put(loop, engine.attach(loop, loop.cache)));
@@ -107,6 +109,7 @@ final class CommandService {
     return engine;
   }
 
+  /** Returns the dependencies that all connections on the event loop share. */
   SessionContext sessionContextOf(ConnectionLoop loop) {
     return Objects.requireNonNull(sessionContexts.get(loop));
   }

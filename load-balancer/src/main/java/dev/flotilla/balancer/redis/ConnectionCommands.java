@@ -97,7 +97,7 @@ final class ConnectionCommands {
         STALE);
   }
 
-  /** Adds the commands that the Sentinel port has too. */
+  /** Adds the commands that are also served on the balancer's port that emulates Redis Sentinel. */
   static void registerHandshake(LocalCommands local) {
     local.addAsync(
         "AUTH [username] password",

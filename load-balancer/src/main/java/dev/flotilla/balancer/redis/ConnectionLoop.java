@@ -29,7 +29,7 @@ final class ConnectionLoop implements IoLoop {
 
   /**
    * The interval at which waiting connections retry admission control. Polling is needed because
-   * other protocols release capacity without notification.
+   * the HTTP and etcd servers share its capacity, and release it without notification.
    */
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
@@ -47,7 +47,8 @@ final class ConnectionLoop implements IoLoop {
   final EventLoop eventLoop;
 
   /**
-   * This loop's read cache, which roll calls (quorum checks that confirm the leader) keep current.
+   * This loop's read cache, which is kept current by roll calls: quorum checks that confirm a
+   * group's leader and return the keys that have changed.
    */
   final RollCalls cache;
 

@@ -12,8 +12,8 @@ import dev.flotilla.net.Network;
  */
 final class ConnectionMemory {
   /**
-   * The part of the caller's memory quota that large commands must leave free for small commands
-   * and other protocols.
+   * The part of a client's share of admission control's memory that large commands must leave free
+   * for its small commands and its requests over other protocols.
    */
   private static final int HEADROOM_BYTES = 8 << 20;
 
@@ -43,6 +43,10 @@ final class ConnectionMemory {
     this.readRetryLoan = overflow.readRetry.newLoan();
   }
 
+  /**
+   * Returns the memory of undecoded input (the backlog), unanswered commands, and replies that the
+   * client has not read.
+   */
   long usedBytes() {
     return reader.backlogBytes() + inputBytes() + client.connection.unreadBytes();
   }
@@ -148,8 +152,8 @@ final class ConnectionMemory {
   }
 
   /**
-   * Returns whether receiving the large command is paused until another large command or reply
-   * finishes. Those have their own timeouts.
+   * Returns whether receiving a large command must pause, because other large commands or replies
+   * are using the balancer's memory budget for them. Those have their own timeouts.
    */
   boolean isLargeInputPaused() {
     return client.session.shouldPauseInput(overflow.largeInput.lentBytes());

@@ -65,6 +65,10 @@ final class ConnectionQuota {
     return true;
   }
 
+  /**
+   * Returns the memory that the connection may use: the reserved bytes plus those that need no
+   * reservation.
+   */
   long heldBytes() {
     return AdmissionControl.SMALL_BYTES + reservedBytes;
   }

@@ -52,7 +52,8 @@ final class OverflowMemory {
   final MemoryLoans readRetry = new MemoryLoans(1);
 
   /**
-   * The limits for large jobs (commands, scripts or MULTIs that exceed an ordinary transaction).
+   * The limits for large jobs (commands, scripts or MULTIs that exceed the size limits of an
+   * ordinary transaction).
    */
   final LargeJobOptions largeJobs;
 

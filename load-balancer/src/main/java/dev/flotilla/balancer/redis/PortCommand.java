@@ -23,7 +23,9 @@ final class PortCommand {
    */
   final boolean isDataOperation;
 
-  /** Whether the load statistics count the command as a write; false for EXEC itself. */
+  /**
+   * Whether the balancer's workload statistics count the command as a write; false for EXEC itself.
+   */
   final boolean writes;
 
   /** Whether the first argument is a script or names one, and keys follow. */

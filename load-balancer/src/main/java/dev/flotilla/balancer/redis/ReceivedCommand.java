@@ -36,7 +36,7 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   private static final Pattern SCRIPT_NAME = Pattern.compile("\\w{1,64}");
 
   /**
-   * The command's table entry, or null if the command is unknown or was dropped before it was
+   * The command's table entry, or null if the command is unknown or was rejected before it was
    * decoded.
    */
   final @Nullable PortCommand command;
@@ -45,8 +45,8 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   final long receivedNanos;
 
   /**
-   * The caller, or null before admission. It is captured that late because earlier commands may
-   * change the user and the database.
+   * The caller, or null until admission control checks the command, just before it starts. It is
+   * captured that late because earlier commands may change the user and the database.
    */
   private @Nullable Caller caller;
 
@@ -153,11 +153,13 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     return principal == null ? null : principal.user();
   }
 
+  /** Returns the client's IP address. */
   @Override
   public String address() {
     return caller().address();
   }
 
+  /** Returns the client's IP address and port. */
   @Override
   public String connection() {
     return client.address();
@@ -245,12 +247,20 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     return reply instanceof Reply.Bulk bulk ? bulk.value().size() : sentBytes;
   }
 
+  /**
+   * Returns the bytes that scripts read from each key, from the result of the job (the execution of
+   * this command or MULTI).
+   */
   @Override
   public Map<ByteString, Long> scriptReads() {
     JobResult result = result();
     return result == null ? Map.of() : result.scriptReads();
   }
 
+  /**
+   * Classifies the reply for the statistics, whereas {@code commandOutcome()} says whether the
+   * command took effect and may be retried.
+   */
   @Override
   public OperationOutcome outcome() {
     if (!(reply instanceof Reply.Failure failure)) {

@@ -24,9 +24,14 @@ final class RedisClient {
   final ConnectionLoop loop;
   final Channel channel;
   final ClientIdentity identity;
+
+  /** The command queue, and the state of MULTI, subscriptions and CLIENT TRACKING. */
   final RedisSession session;
+
   final PortKind port;
   final long connectedNanos;
+
+  /** Supplies the Redis version that is reported to the client. */
   final Supplier<RedisRelease> redisRelease;
 
   // Set by CLIENT SETNAME and CLIENT SETINFO, and empty until then.

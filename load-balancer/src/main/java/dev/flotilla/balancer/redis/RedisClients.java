@@ -36,8 +36,8 @@ final class RedisClients {
       "-ERR max number of clients reached\r\n".getBytes(StandardCharsets.US_ASCII);
 
   /**
-   * Limits the logging of closed connections, so that a flood of them cannot rotate other lines out
-   * of the log.
+   * Limits the logging of closed connections between two calls of {@link #checkTimeouts}, so that a
+   * flood of them cannot rotate other lines out of the log.
    */
   private static final int MAX_LOG_LINES_PER_CHECK = 10;
 
@@ -59,7 +59,8 @@ final class RedisClients {
 
   /**
    * The number of connections on a port that needs no authentication. These may use only half of
-   * the limit, so that they cannot lock out other clients. Guarded by {@link #countByAddress}.
+   * {@link #maxConnections}, so that they cannot lock out other clients. Guarded by {@link
+   * #countByAddress}.
    */
   private int anonymousCount;
 
@@ -125,8 +126,8 @@ final class RedisClients {
   }
 
   /**
-   * Returns whether the balancer has only just started and is still waiting for the access rules,
-   * or for a feature level that supports Redis.
+   * Returns whether the balancer has only just started and is still waiting for its copy of the
+   * users and roles (the access rules), or for a feature level that supports Redis.
    */
   boolean isStarting() {
     return !(host.hasFeatureLevel(Levels.V0_4) && hasAccessRules()) && isWithinStartupGrace();

@@ -23,8 +23,8 @@ final class RedisCommandRecorder {
   private long lastReplyNanos;
 
   /**
-   * The time at which the connection was last unblocked. Earlier time does not count towards a
-   * command's latency.
+   * The time at which the connection last stopped waiting in a blocking command, such as BLPOP.
+   * Earlier time does not count towards a command's latency.
    */
   long resumedNanos;
 

@@ -31,6 +31,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Reads a Redis connection's commands and sends the replies in order. Confined to its event loop.
+ * The intake passes commands through admission control to the client's session, which runs them.
  *
  * <p>Many clients write a whole pipeline before reading. Unread replies therefore pause execution
  * only when admission control has no memory for them, and pause reading only a few MiB later.
@@ -50,7 +51,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private static final long LOGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  /** The input to discard at most while waiting for the client to read the closing error. */
+  /** The most input to discard while the client has yet to read why it is being disconnected. */
   private static final long MAX_DISCARDED_BYTES = 128 << 20;
 
   private enum State {
@@ -70,7 +71,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     ENDED
   }
 
-  /** Whether the connection's oldest command is blocked. */
+  /** Whether the connection's oldest command is blocked, as in BLPOP. */
   private enum Wait {
     NONE,
     BLOCKED,
@@ -350,7 +351,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     boolean large = bytes > AdmissionControl.SMALL_BYTES;
     boolean isDropped = large && !tryKeepReply(oldest, bytes);
     memory.endReadRetry();
-    // A retried read must not run after a later command, or bypass client tracking.
+    // A read dropped for lack of memory must not rerun out of order or bypass CLIENT TRACKING.
     boolean isLast = state == State.OPEN && !hadMoreInput && client.session.pendingCount() == 0;
     if (isDropped && isLast && !oldest.mayBlock() && client.session.tracking().mode() == null) {
       writer.removeLast();

@@ -79,7 +79,10 @@ final class RedisMetrics implements EngineEvents {
    */
   private final Counter runs;
 
-  /** Counts the times that a batch waited for an older batch's key reservation (a "claim"). */
+  /**
+   * Counts the times that a batch waited for a key that an older batch had reserved to avoid
+   * starvation.
+   */
   private final Counter yields;
 
   /** Counts the batches that a Raft group rejected, and that were retried in smaller pieces. */

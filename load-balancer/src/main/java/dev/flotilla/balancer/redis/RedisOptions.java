@@ -12,9 +12,9 @@ import org.jspecify.annotations.Nullable;
  * @param listen the main port's address, certificates, proxies and drain timeout, or null if that
  *     port is disabled
  * @param stale the options of the port for stale reads, or null if it is disabled
- * @param sentinel the options of the Sentinel port, which requires the main port, or null if it is
- *     disabled
- * @param anonymousSentinel whether the Sentinel port allows discovery without a token
+ * @param sentinel the options of the port that emulates Redis Sentinel, which requires the main
+ *     port, or null if it is disabled
+ * @param anonymousSentinel whether the Sentinel port answers unauthenticated clients
  * @param maxConnections the limit for all ports together, of which one address may use a quarter
  *     unless it is a trusted proxy
  * @param legacyInfo whether INFO reports memory and keys as release 0.5 did

@@ -151,7 +151,8 @@ public final class RedisPort implements AutoCloseable {
       throws IOException {
     RedisPort port = new RedisPort(options, host, loops, registry);
     if (options.sentinel() != null) {
-      // A standby balancer gets its first clients in a failover, when they should not wait.
+      // Sentinel clients use one balancer as their master. The others get their first clients in a
+      // failover, when those should not wait for loading.
       var _ = CompletableFuture.supplyAsync(port::loadCommandService, port.loop).join().join();
     }
     return port;

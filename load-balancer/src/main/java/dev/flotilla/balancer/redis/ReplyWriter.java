@@ -35,6 +35,8 @@ final class ReplyWriter implements ChannelFutureListener {
   /**
    * Creates the writer for one connection.
    *
+   * @param clients the limits, metrics and balancer services ({@code host}) that all connections
+   *     share
    * @param scheduleWrite schedules another call of {@link #write}
    */
   ReplyWriter(Channel channel, RedisClients clients, Runnable scheduleWrite) {

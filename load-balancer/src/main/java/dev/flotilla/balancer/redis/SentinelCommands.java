@@ -44,6 +44,10 @@ final class SentinelCommands {
   private final RedisClients clients;
   private final BalancerMembership membership;
   private final SentinelReplies replies;
+
+  /**
+   * The Sentinel port's commands, which are local in that they run on the connection's event loop.
+   */
   private final LocalCommands local = new LocalCommands(CommandTable.builder());
 
   private SentinelCommands(RedisClients clients, BalancerMembership membership) {
@@ -62,7 +66,10 @@ final class SentinelCommands {
     return commands.local;
   }
 
-  /** Returns the error with which the command is rejected, or null if it may run. */
+  /**
+   * Returns the error with which the command is rejected, or null if it may run. Admin commands
+   * need a login even if the port serves anonymous clients.
+   */
   static @Nullable Reply rejectionReason(
       RedisClient client, CommandSpec spec, List<ByteString> args) {
     boolean needsLogin = spec.has(CommandFlag.ADMIN);
@@ -223,6 +230,8 @@ final class SentinelCommands {
   }
 
   private CompletableFuture<Reply> failOver(RedisClient client, List<ByteString> args) {
+    // The connection's permit from admission control identifies the caller and provides the audit
+    // log.
     Permit permit = client.identity.permit();
     if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
       permit.audit().logDenial(permit.caller(), "redis sentinel failover", List.of());

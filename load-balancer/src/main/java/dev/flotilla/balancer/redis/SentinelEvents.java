@@ -16,7 +16,9 @@ import java.util.function.Function;
 
 /**
  * Publishes Redis Sentinel events when a master name fails over to another balancer or a balancer
- * joins. This class also implements SUBSCRIBE and UNSUBSCRIBE for the Sentinel port.
+ * joins. This class also implements SUBSCRIBE and UNSUBSCRIBE for the Sentinel port. Every balancer
+ * acts as a Sentinel, and each master name points to one balancer's main Redis port. The roster is
+ * the list of registered balancers.
  */
 final class SentinelEvents {
   private final RedisClients clients;
@@ -82,8 +84,9 @@ final class SentinelEvents {
     failedOverNames.add(change.name());
     publish(subscriptions -> subscriptions.messages(change));
     BalancerRecord self = membership.self();
-    // If an operator's failover took this balancer's last master name, disconnect its clients once
-    // the other Sentinels have had time to learn the new master.
+    // If an operator's (forced) failover took this balancer's last master name, disconnect its
+    // clients once the other Sentinels have had time to learn the new master. The event loop that
+    // executes data commands (the engine loop) serves as the timer.
     if (change.to().getForced()
         && change.from().getRunId().equals(self.getRunId())
         && membership.roster().mastersOf(self).isEmpty()) {

@@ -19,7 +19,8 @@ import java.util.function.Function;
 /**
  * The subscriptions of one connection to the Redis Sentinel port. These subscriptions bypass the
  * cluster's Pub/Sub, so events are delivered even during Raft elections, and applications cannot
- * forge them.
+ * forge them. A master is the balancer that a master name points to, and {@code getRedis} is the
+ * address of its Redis port.
  */
 final class SentinelSubscriptions {
   /**

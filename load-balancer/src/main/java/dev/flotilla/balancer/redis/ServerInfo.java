@@ -38,7 +38,8 @@ import java.util.stream.Collectors;
 
 /**
  * Implements Redis's INFO, LATENCY and CONFIG RESETSTAT. The statistics describe this balancer,
- * except those about keys and quotas, which are cluster-wide.
+ * except those about keys and quotas, which are cluster-wide. The host provides the balancer's
+ * services, and the engine executes data commands.
  */
 final class ServerInfo {
 
@@ -105,7 +106,7 @@ final class ServerInfo {
       int port) {
     this.memory = memory;
     KeyspaceStatistics statistics = new KeyspaceStatistics(host.router(), host.environment());
-    // In legacy mode, INFO reports keys as Flotilla 0.5 did.
+    // A compatibility option makes INFO report all keys as db0, as Flotilla 0.5 did.
     this.keyspace = new KeyspaceInfo(statistics, host.keyCount(), clients.hasLegacyInfo());
     this.engine = engine;
     this.host = host;

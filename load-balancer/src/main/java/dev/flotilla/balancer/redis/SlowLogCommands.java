@@ -38,7 +38,8 @@ import java.util.function.Supplier;
 /**
  * Implements SLOWLOG and its settings, covering the Redis commands of all balancers. Users see
  * their own entries. Seeing other users' entries requires the privilege {@code OBSERVE}, and any
- * change requires {@code OPERATE}.
+ * change requires {@code OPERATE}. A connection's {@link Permit} provides its user's permissions
+ * and the audit log.
  */
 final class SlowLogCommands {
   private static final String SLOWER_THAN = "slowlog-log-slower-than";
@@ -205,6 +206,7 @@ final class SlowLogCommands {
           permit.audit().logAdminAction(permit.caller(), auditName, outcome);
           return switch (cause) {
             case null -> Reply.OK;
+            // The settings are stored in the metadata group, whose failures are MetaExceptions.
             case MetaException meta when meta.isOutcomeUnknown() -> EngineErrors.timeout(outcome);
             case MetaException _ -> EngineErrors.tryAgain(outcome);
             case RefusedChange _ -> Reply.error("ERR " + outcome);

@@ -42,8 +42,8 @@ final class SizeScanScheduler {
   private final BackgroundBudget budget;
 
   /**
-   * The unfinished scans, of which the head is running or scheduled. Admission control's memory
-   * limit bounds their number. Guarded by the queue's own monitor.
+   * The unfinished scans, of which the head is running or scheduled. Their number is bounded,
+   * because callers reserve memory for each scan. Guarded by the queue's own monitor.
    */
   private final Queue<QueuedScan> queue = new ArrayDeque<>();
 

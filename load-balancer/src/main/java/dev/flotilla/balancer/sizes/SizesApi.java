@@ -70,6 +70,7 @@ public final class SizesApi {
     KeyInterval requested =
         KeyInterval.ofPrefix(prefix)
             .intersect(new KeyInterval(key(query, "start"), end.isEmpty() ? null : end));
+    // The permit from admission control authorizes the request and reserves its memory.
     Permit permit = request.permit();
     List<KeyInterval> ranges =
         permit.permissions().readable().stream()

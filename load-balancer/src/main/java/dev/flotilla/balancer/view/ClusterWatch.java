@@ -150,7 +150,10 @@ public final class ClusterWatch implements AutoCloseable {
     poll();
   }
 
-  /** The share of the time that background work gets while clients keep the cluster busy. */
+  /**
+   * Returns the configured share of time that background work, such as scanning key sizes, may use
+   * while clients keep the cluster busy.
+   */
   public int backgroundPercent() {
     ClusterState current = state;
     return current == null
@@ -194,7 +197,10 @@ public final class ClusterWatch implements AutoCloseable {
     return last == null ? List.of() : last.cluster().sites();
   }
 
-  /** Returns the round-trip times between the zones as of the last poll. */
+  /**
+   * Returns the round-trip times between each two of the nodes' availability zones, as of the last
+   * poll.
+   */
   public synchronized List<SiteRoundTrip> roundTrips() {
     return last == null ? List.of() : last.cluster().roundTrips();
   }
@@ -316,7 +322,7 @@ public final class ClusterWatch implements AutoCloseable {
       watchers.add(watcher);
     }
     if (isFirst) {
-      var _ = traffic.get(); // starts a new interval
+      var _ = traffic.get(); // resets the meter, so that the next snapshot covers only new traffic
       poll();
     }
     return Optional.of(watcher);

@@ -22,8 +22,8 @@ public final class Feed {
   static final int MAX_ITEMS = 200;
 
   /**
-   * The maximum number of mass deletion events per severity, so that routine deletions evict
-   * neither a database flush nor other events.
+   * The maximum number of mass deletion events (reports that many keys were deleted together) per
+   * severity, so that routine ones displace neither the report of a FLUSHDB nor other events.
    */
   static final int MAX_DELETIONS = 24;
 

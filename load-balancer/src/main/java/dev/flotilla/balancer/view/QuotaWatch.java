@@ -186,8 +186,8 @@ public final class QuotaWatch implements AutoCloseable {
     }
     if (tick.getRefusedCount() > 0) {
       ByteString command = Command.newBuilder().setTick(tick).build().toByteString();
-      // Uses the owner of slot 0, because a group without slots may be removed before its counters
-      // are read again.
+      // Any group can store the counts. The owner of slot 0 is used, because a group without slots
+      // may be removed before its counters are read again.
       var _ = groups.command(state.slots().groupOf(0), command, INTERVAL_NANOS);
     }
   }

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
  *
  * @param perOp the request rate by operation name
  * @param byGroup the request rates by Raft group name
- * @param latency the latency percentiles, or null if no request completed
- * @param clientLoad the operations that clients sent to all balancers in that time, counted before
- *     any batching
+ * @param latency the latency percentiles of this balancer's requests to the groups, or null if none
+ *     completed
+ * @param clientLoad the operations that clients sent to all balancers in that time, before the
+ *     balancers batched them into requests to the groups
  */
 public record Traffic(
     Map<String, Double> perOp,

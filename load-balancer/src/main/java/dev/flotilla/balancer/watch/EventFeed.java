@@ -105,8 +105,9 @@ public final class EventFeed {
 
   /**
    * Creates the feed of a group that stores keys sharded by slot. A node may lead many such groups,
-   * and only a limited number of queries with large responses may run concurrently. The feed
-   * therefore long-polls with small queries, which leaves that capacity for key listings.
+   * and limits its concurrent queries with large responses, which key scans need. The feed
+   * therefore waits for events with a long poll whose response is small, and fetches them
+   * separately.
    */
   static EventFeed ofShard(MvccService service, int group, TaskLoop loop) {
     return new EventFeed(service, group, loop, true);
@@ -142,7 +143,8 @@ public final class EventFeed {
   /**
    * Adds a watcher. No callback runs before this method returns.
    *
-   * @param storeState a fresh read of the store's state; an idle feed starts from it
+   * @param storeState a fresh response with the group's current and compacted revisions; an idle
+   *     feed starts from it
    */
   public void add(Watcher watcher, MvccAnswer.Read storeState) {
     if (watchers.isEmpty() && !reading) {

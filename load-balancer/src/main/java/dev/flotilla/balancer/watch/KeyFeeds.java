@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
- * Serves watches on sharded keys from one change feed per group, which all watches of the balancer
- * share. A group's history is read only while it has watchers.
+ * Serves watches on sharded keys (those distributed over groups by slot) from one change feed per
+ * group, which all watches of the balancer share. A group's history of key changes is read only
+ * while it has watchers.
  */
 public final class KeyFeeds implements AutoCloseable {
   private final MvccService service;
@@ -61,8 +62,8 @@ public final class KeyFeeds implements AutoCloseable {
   }
 
   /**
-   * Creates a watch whose events are filtered by the groups. Such a watch does not widen the key
-   * range that the shared feeds read.
+   * Creates a watch whose events the groups filter before sending them. Each shared feed reads one
+   * key range that spans its watchers, and such a watch does not widen that range.
    */
   public KeyWatch watch(
       KeyInterval range,

@@ -60,12 +60,15 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     all.add(
         new ExchangeApi(services.service(), changeFeeds.service(), calls.newScanner(), changeFeeds)
             .route());
-    // Totals key sizes by prefix, within the share of time that background work may use.
+    // Totals key sizes by prefix. watch() polls the cluster's status, and supplies the configured
+    // share of time that such background scans may use.
     all.add(new SizesApi(calls, operatorServices.watch()::backgroundPercent).route());
-    // Appends numbered records.
+    // POST /api/write, which stores each payload under the next sequence number.
     all.add(new RecordApi(calls).route());
     NodeReachability nodeReachability =
         new NodeReachability(operatorServices.admin(), services.service()::layout);
+    // The health probes. reachesMajority() is whether a majority of some group's nodes has recently
+    // responded to this balancer.
     all.addAll(
         new Probes(
                 services.service(),

@@ -19,7 +19,10 @@ public final class MassDeletions {
 
   private MassDeletions() {}
 
-  /** Returns the record for a deletion of the sharded keys that have a prefix. */
+  /**
+   * Returns the record for a deletion by prefix among the sharded keys (those that slots distribute
+   * over the groups).
+   */
   public static MassDeletion.Builder ofPrefix(KeyInterval keys) {
     return of(isEverything(keys) ? "a delete of all sharded keys" : "a delete by prefix", keys);
   }

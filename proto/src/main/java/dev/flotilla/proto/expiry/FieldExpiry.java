@@ -119,7 +119,8 @@ public record FieldExpiry(
   }
 
   /**
-   * Returns when a balancer next has expired fields to remove, or 0 if the whole key expires first.
+   * Returns when the hash next has expired fields to remove (a task of the balancers), or 0 if the
+   * whole key expires first.
    */
   public long dueAt() {
     long due = watermark != 0 ? watermark : nextAt;

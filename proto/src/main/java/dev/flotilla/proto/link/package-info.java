@@ -1,6 +1,6 @@
 /**
- * Round-trip time estimation for network connections. The package does no I/O, so the simulator can
- * use it.
+ * Round-trip time estimation for network connections. The package does no I/O, so it also runs in
+ * deterministic simulation tests.
  */
 @NullMarked
 package dev.flotilla.proto.link;

@@ -23,7 +23,8 @@ import java.util.List;
  *
  * <p>The constants from {@code PREPARE} to {@code ABORT} are the steps of two-phase commit. There,
  * {@code getPart()} is one group's share of the transaction, whose {@code large} flag requests a
- * higher size limit.
+ * higher size limit. The {@code large} flag of a commit itself marks a transaction that uses {@link
+ * #LARGE_STEP}.
  */
 public enum CommandOperation implements Operation<Command> {
   PUT("put", Levels.V0_1, true) {
@@ -177,8 +178,8 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      // An older replica would count the whole value against the response limit when applying the
-      // entry.
+      // An older replica would ignore maxStringBytes, and count the whole value against the limit
+      // on the transaction's response size.
       return command.getRead().getMaxStringBytes() != 0 ? Levels.V0_5 : super.level(command);
     }
 
@@ -241,8 +242,8 @@ public enum CommandOperation implements Operation<Command> {
   ABORT("abort", Levels.V0_4, false),
 
   /**
-   * Advances the replicated clock. Clients send a tick as a probe, because it changes no key and
-   * proves that the group accepts writes.
+   * Advances the replicated clock, by which keys expire. Clients send a tick as a probe, because it
+   * changes no key and proves that the group accepts writes.
    */
   TICK("probe", Levels.V0_1, false),
 

@@ -53,6 +53,7 @@ public enum QueryOperation implements Operation<Query> {
     @Override
     public List<KeyRangeAccess> keyAccesses(Query query) {
       Snapshot snapshot = query.getSnapshot();
+      // This scan lists the sub-records of a single key, such as the pages of a collection.
       return snapshot.hasScan()
           ? List.of(new KeyRangeAccess(KeyInterval.ofKey(snapshot.getScan().getKey()), true, false))
           : CommandOperation.keyAccessesOfAll(snapshot.getPart().getOpsList());

@@ -26,7 +26,7 @@ public final class QuotaRules {
     return rule.getOnlyVolatile() ? QuotaMeasure.QUOTA_MEASURE_VOLATILE : enforcedMeasure(rule);
   }
 
-  /** Returns the sum of two changes under the same quota. */
+  /** Returns the sum of two changes in the usage of the same quota. */
   public static QuotaGrowth sum(QuotaGrowth one, QuotaGrowth other) {
     return one.toBuilder()
         .setOverfull(one.getOverfull() || other.getOverfull())

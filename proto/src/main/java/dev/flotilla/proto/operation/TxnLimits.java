@@ -20,7 +20,10 @@ public final class TxnLimits {
    */
   public static final int MAX_STORED_RESULTS = 1_024;
 
-  /** The maximum number of operations in any transaction. */
+  /**
+   * The maximum number of operations in any transaction, including those that a balancer builds
+   * from Redis commands.
+   */
   public static final int MAX_OPS = 16_384;
 
   /**
@@ -31,8 +34,8 @@ public final class TxnLimits {
   public static final int MAX_BYTES = ValueLimits.MAX_BYTES + (512 << 10);
 
   /**
-   * The limit that replaces {@link #MAX_BYTES} below feature level 6, and for every step that does
-   * not request the higher limit.
+   * The limit that replaces {@link #MAX_BYTES} below feature level 6 (release 0.5), and for every
+   * step that does not request {@link #MAX_BYTES} with a flag.
    */
   public static final int LEGACY_MAX_BYTES = 4 << 20;
 

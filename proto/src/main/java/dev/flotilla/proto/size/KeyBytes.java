@@ -60,8 +60,8 @@ public final class KeyBytes {
 
   private static long readLeafBytes(CodedInputStream root, int mainTrees) throws IOException {
     root.skipRawBytes(1); // the format
-    skipField(root); // the header
-    skipField(root); // the hash seed
+    skipField(root); // the type-specific metadata, which only streams have
+    skipField(root); // the seed of the hash function that orders fields and members
     root.readUInt64(); // the next part number
     root.readUInt64(); // the most recently allocated part number
     for (long left = 2L * root.readUInt32(); left > 0; left--) {

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
  * A named background task that runs repeatedly. A failed run is reported to {@link Tasks}, and does
  * not prevent the next run. Thread-safe.
  *
- * <p>{@link #repeat} schedules the runs. Code that uses its own timer, as all simulated code does,
- * instead wraps each run in {@link #run} or {@link #start}, and sets the timer outside of that
- * call.
+ * <p>{@link #repeat} schedules the runs. Code that uses its own timer, as all code under
+ * deterministic simulation tests does, instead wraps each run in {@link #run} or {@link #start},
+ * and sets the timer outside of that call.
  */
 public final class PeriodicTask implements AutoCloseable {
   /** The body of a task. */
@@ -69,6 +69,7 @@ public final class PeriodicTask implements AutoCloseable {
   }
 
   private void onThrown(Throwable failure) {
+    // Tests use a strict mode, in which unchecked exceptions propagate.
     tasks.rethrowIfStrict(failure);
     onFailure(failure, true);
   }

@@ -27,9 +27,7 @@ public final class Tasks {
    */
   public static final Tasks PROCESS = new Tasks(System::nanoTime);
 
-  /**
-   * An instance that rethrows unchecked exceptions, so that the simulator and tests notice bugs.
-   */
+  /** An instance that rethrows unchecked exceptions, so that tests and simulations notice bugs. */
   public static final Tasks STRICT = new Tasks(() -> 0, true);
 
   private static final Logger LOG = LoggerFactory.getLogger(Tasks.class);

@@ -72,7 +72,8 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     this.listener = listener;
     this.metrics = metrics;
     this.handles = handles;
-    // The first pass reports each state machine's position and timer; see publish().
+    // The first pass reports each state machine's position and next scheduled command; see
+    // publish().
     handles.values().forEach(this::markDirty);
   }
 
@@ -322,11 +323,11 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
           replyTimeout(call);
           continue;
         }
-        // TTLs are checked against the group's replicated wall-clock time.
+        // groupMillis is the group's replicated wall-clock time, against which TTLs are checked.
         byte[] result = call.runQuery(handle.machine, query.groupMillis());
         if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
-          // The lease ended during the read, so another leader may have committed newer writes
-          // (hazard H5).
+          // The leader's read lease ended during the read, so another leader may have committed
+          // newer writes (hazard H5).
           replies.notApplied(call, ErrorCode.ERROR_CODE_NOT_LEADER, "the leader's lease ran out");
           continue;
         }

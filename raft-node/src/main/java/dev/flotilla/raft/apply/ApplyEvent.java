@@ -28,9 +28,10 @@ public sealed interface ApplyEvent {
   /**
    * Reports the state machine's applied position.
    *
-   * @param bytes the size of the entries applied since the last such event; the event loop may
-   *     submit that many more bytes
-   * @param wake the next command that the state machine has scheduled for itself, if any
+   * @param bytes the size of the entries applied since the last such event; the event loop limits
+   *     the bytes awaiting apply, and may submit that many more
+   * @param wake the timed command (such as one that expires keys) that the state machine next wants
+   *     the leader to propose, if any
    */
   record Applied(int group, AppliedPosition position, long bytes, Optional<Wake> wake)
       implements OfReplica {}
@@ -78,6 +79,8 @@ public sealed interface ApplyEvent {
    */
   record StorageFailed(String operation, int damagedGroup, Throwable cause) implements ApplyEvent {}
 
-  /** Every state machine is flushed, after {@link ApplierWork.Drain}. */
+  /**
+   * Every state machine is flushed, as {@link ApplierWork.Drain} requests before the node stops.
+   */
   record Drained() implements ApplyEvent {}
 }

@@ -37,7 +37,10 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
 
   private final Disk disk;
   private final ApplyEvent.Listener listener;
+
+  /** Runs the snapshot transfers to and from peers. */
   private final SnapshotExchange exchange;
+
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
 
   /**
@@ -110,8 +113,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   /**
-   * Deletes the snapshots before {@code index}, up to which the log was compacted. Neither a peer
-   * nor a restart could continue from them.
+   * Deletes the snapshots before {@code index}, up to which the log was compacted, including the
+   * newest. Neither a peer nor a restart could continue from them.
    */
   public void onCompacted(int group, long index) {
     if (exchange.store(group).hasUnusedBefore(index)) {
@@ -121,6 +124,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
 
   /**
    * Deletes the snapshots before the one at {@code index}, which the state machine has installed.
+   * The newest snapshot is always kept.
    */
   public void onInstalled(int group, long index) {
     submit(() -> prune(group, () -> exchange.store(group).pruneBefore(index)));
@@ -174,8 +178,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     } catch (IOException e) {
       throwIfDiskFailed(e);
       log.warn("group {}: no folder for a checkpoint", group, e);
-      // Report a failed transfer to this peer, which is not yet recorded as waiting for a
-      // checkpoint, so that the leader tries again (hazard H43).
+      // Report a failed transfer, so that the leader tries again (hazard H43). SnapshotFailed would
+      // only affect peers for which CheckpointNeeded was reported.
       onSent(group, peer, false, 0);
     }
   }

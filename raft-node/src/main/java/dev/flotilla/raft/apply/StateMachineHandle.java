@@ -21,6 +21,7 @@ public final class StateMachineHandle {
   /** Queries for an index that is not applied yet, in order of arrival. */
   final ArrayDeque<ApplierWork.Query> waiting = new ArrayDeque<>();
 
+  /** The entries and snapshots that cannot be applied until the disk has free space. */
   final BlockedApplies blocked = new BlockedApplies();
 
   /** Whether the event loop has been notified that the disk is full. */
@@ -29,7 +30,10 @@ public final class StateMachineHandle {
   /** The position last reported to the event loop. */
   public AppliedPosition reportedPosition;
 
-  /** The state machine's next scheduled command, as last reported to the event loop. */
+  /**
+   * The timed command (such as one that expires keys) that the state machine next wants the leader
+   * to propose, as last reported to the event loop.
+   */
   Optional<Wake> publishedWake = Optional.empty();
 
   /** The number of bytes applied since the last report to the event loop. */

@@ -1,8 +1,9 @@
 package dev.flotilla.raft.core;
 
 /**
- * A live, read-only view of the Raft state that is needed to answer a client's own ReadIndex-style
- * quorum check. The view is accurate at any moment, even during {@link RaftCore#step}.
+ * A live, read-only view of a replica's Raft state. The node uses the view to answer balancers,
+ * which confirm a leader by querying a quorum themselves, as in ReadIndex. The view is accurate at
+ * any moment, even during {@link RaftCore#step}.
  */
 public final class CoreView {
   private final ReplicaState replica;

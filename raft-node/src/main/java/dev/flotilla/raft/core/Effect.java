@@ -106,7 +106,10 @@ public sealed interface Effect {
    */
   record LogDiffers(int node, long index) implements Effect {}
 
-  /** This replica's log differs from a quorum's. It must discard its log, state and identity. */
+  /**
+   * This replica's log checksum differs from a quorum's. The replica must discard its log, state
+   * and incarnation.
+   */
   record LogDiffersFromQuorum(long index) implements Effect {}
 
   record MembershipChanged(Membership membership, long index) implements Effect {}

@@ -156,6 +156,10 @@ final class Election {
     startPreVote();
   }
 
+  /**
+   * Starts a pre-vote among the voters of the effective membership (the latest in the log,
+   * committed or not).
+   */
   private void startPreVote() {
     roles.toPreCandidate();
     VoteTally votes = new VoteTally(replica.quorum(), replica.needsAllVotes());
@@ -248,8 +252,8 @@ final class Election {
 
   /**
    * Handles a report that the group removed this replica while it was offline, so that no leader
-   * contacts it any more. The sender holds the committed entry, so the report is valid whoever sent
-   * it and however old it is.
+   * contacts it any more. The sender holds a committed membership without this replica, at log
+   * index {@code removedAt}, so the report is valid whoever sent it and however old it is.
    */
   private void onRemoval(PreVoteReply reply) {
     boolean alreadyReported = replica.isRemovalReported();

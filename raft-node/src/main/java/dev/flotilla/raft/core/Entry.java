@@ -13,7 +13,10 @@ package dev.flotilla.raft.core;
  */
 public record Entry(long index, long term, EntryKind kind, long stampMillis, byte[] payload) {
 
-  /** Per-entry overhead counted in all byte limits. */
+  /**
+   * The fixed size that is added to each payload wherever entries are limited by size, as in
+   * messages and caches.
+   */
   public static final int OVERHEAD_BYTES = 48;
 
   public Entry {
@@ -22,7 +25,7 @@ public record Entry(long index, long term, EntryKind kind, long stampMillis, byt
     }
   }
 
-  /** Returns the size with which this entry counts towards all byte limits. */
+  /** Returns the size of the payload plus {@link #OVERHEAD_BYTES}. */
   public int sizeBytes() {
     return OVERHEAD_BYTES + payload.length;
   }

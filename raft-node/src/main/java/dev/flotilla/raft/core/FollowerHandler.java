@@ -13,7 +13,7 @@ import java.util.List;
  *
  * <p>A log's base is the position just before its first entry. An incarnation is a replica's random
  * id, which changes when the replica loses its data. A sender is unknown if this replica's log does
- * not list its node and incarnation as a member.
+ * not list its node and incarnation as a member. Hazard numbers refer to docs/internals/hazards.md.
  */
 final class FollowerHandler {
   private final ReplicaState replica;
@@ -191,10 +191,11 @@ final class FollowerHandler {
    * Sends the current term to a leader of an earlier term, so that it steps down. Without a reply
    * that leader would keep waiting, and so would this replica if no other can lead (hazard H15).
    *
-   * <p>The reply carries no heartbeat round number and no log position of the old term (hazard
-   * H18). The old leader may lead the current term by the time the reply arrives. A reply to round
-   * 10 of its old term would then confirm round 10 of the new term, and thus reads that no quorum
-   * has confirmed.
+   * <p>A leader numbers its heartbeat broadcasts (rounds) within each term, and confirms ReadIndex
+   * reads by the replies. This reply carries no heartbeat round number and no log position of the
+   * old term (hazard H18). The old leader may lead the current term by the time the reply arrives.
+   * A reply to round 10 of its old term would then confirm round 10 of the new term, and thus reads
+   * that no quorum has confirmed.
    */
   void replyToStaleLeader(Message message) {
     replica.out.sendWhenDurable(

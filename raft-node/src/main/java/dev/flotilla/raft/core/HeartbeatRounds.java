@@ -17,7 +17,7 @@ import java.util.function.IntToLongFunction;
  * may still follow it, and a mere garbage collection would cost an election. It starts a new round,
  * resets the followers' last contact times, and has one election timeout to receive replies to that
  * round or a later one. This is safe: commits and ReadIndex reads need the replies of a quorum
- * anyway, and the lease has expired.
+ * anyway, and the leader's read lease has expired.
  */
 final class HeartbeatRounds {
   /** The round number of a reply that acknowledges no round. */

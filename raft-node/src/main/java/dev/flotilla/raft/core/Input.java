@@ -2,7 +2,8 @@ package dev.flotilla.raft.core;
 
 /**
  * An event that drives the Raft algorithm of one replica. The node passes each input to {@link
- * RaftCore#step}, together with the current time.
+ * RaftCore#step}, together with the current time. The algorithm responds with {@link Effect}s,
+ * which the node carries out.
  */
 public sealed interface Input {
 
@@ -66,8 +67,8 @@ public sealed interface Input {
    *
    * @param transferNanos how long a snapshot of the state may take to arrive. A follower that gets
    *     one has this much more time to catch up
-   * @param hasSpace whether there is enough space to retain entries for followers whose snapshot
-   *     would be expensive
+   * @param hasSpace whether there is enough space to retain entries for a lagging follower instead
+   *     of sending it a snapshot that is large or would cross data centres
    * @param isLarge whether a snapshot is larger than the log's size limit
    */
   record Compact(long index, long transferNanos, boolean hasSpace, boolean isLarge)

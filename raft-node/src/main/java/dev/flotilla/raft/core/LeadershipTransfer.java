@@ -87,8 +87,8 @@ final class LeadershipTransfer {
 
   /**
    * Returns the recently active voter with the longest log, or null if there is none. Followers in
-   * state PROBE are included: in a group without writes, no append is sent that would end that
-   * state.
+   * state PROBE (whose last matching index is still unknown) are included: in a group without
+   * writes, no append is sent that would end that state.
    */
   @Nullable Progress bestFollower() {
     Progress best = null;

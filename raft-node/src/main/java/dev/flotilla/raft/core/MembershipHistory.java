@@ -132,7 +132,8 @@ final class MembershipHistory {
 
   /**
    * Returns whether this incarnation of the node is a voter in the last committed membership, or an
-   * incoming voter in a later one. {@link ReplicaState#mayCampaign} explains the rule.
+   * incoming voter in a later one. Only such a replica may start an election; see {@link
+   * ReplicaState#mayCampaign}.
    */
   boolean mayCampaign(int node, ReplicaIdentity identity, long commitIndex) {
     boolean latest = true;
@@ -161,7 +162,8 @@ final class MembershipHistory {
 
   /**
    * Returns whether the membership refers to this incarnation of the node. An unregistered node
-   * matches only if no member is registered and the replica does not replace a lost one.
+   * matches only if no member is registered (the membership is not yet "initialised") and the
+   * replica does not replace one that lost its data.
    */
   private static boolean refersTo(Membership membership, int node, ReplicaIdentity identity) {
     long registered = membership.incarnationOf(node);

@@ -63,6 +63,12 @@ final class MembershipReconciler {
   private final ReplicaState replica;
   private final ProgressTracker followers;
   private final LeadershipTransfer transfer;
+
+  /**
+   * Proposes the changes. The current membership is "settled" if it is committed and not joint, and
+   * the leader has committed in its term. A new one is "ready" if its voters could elect and commit
+   * immediately.
+   */
   private final ConfigChange change;
 
   private long registrationDeadlineNanos;
@@ -223,8 +229,9 @@ final class MembershipReconciler {
   }
 
   /**
-   * Returns whether a learner could be promoted now. State PROBE does not exclude it: in a group
-   * without writes, no append is sent that would end that state.
+   * Returns whether a learner could be promoted now. State PROBE (its last matching index is still
+   * unknown) does not exclude it: in a group without writes, no append is sent that would end that
+   * state.
    */
   boolean isPromotable(int node) {
     Progress progress = followers.find(node);

@@ -66,6 +66,7 @@ final class Progress {
    */
   boolean snapshotDelivered;
 
+  /** The last index that the delivered snapshot covers. */
   long snapshotIndex;
 
   /** The earliest time at which another snapshot may be sent. */
@@ -108,8 +109,8 @@ final class Progress {
   }
 
   /**
-   * Forgets the unknown incarnation. The real member is alive, so the other messages were merely
-   * delayed.
+   * Forgets the unknown incarnation. Called when the expected incarnation proves to be alive, which
+   * shows that the other's messages were merely delayed.
    */
   void clearUnknownReplica() {
     unknownIncarnation = 0;

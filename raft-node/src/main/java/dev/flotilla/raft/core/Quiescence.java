@@ -26,7 +26,7 @@ final class Quiescence {
   /** On a leader, whether there has been any work since the last regular heartbeat. */
   private boolean active = true;
 
-  /** On a leader, the first heartbeat round that announced the next pause. */
+  /** On a leader, the first heartbeat round (numbered broadcast) that announced the next pause. */
   private long announcedRound = HeartbeatRounds.NO_ROUND;
 
   Quiescence(ReplicaState replica, ProgressTracker followers, HeartbeatRounds rounds) {
@@ -119,7 +119,7 @@ final class Quiescence {
   /**
    * Returns the time at which the follower with the oldest contact counts as unresponsive. The
    * interval is shorter than an election timeout, or else the leader would mistake its own idle
-   * time for a process pause (hazard H28).
+   * time for a stall of its process, such as a long garbage collection (hazard H28).
    */
   private long contactDeadlineNanos() {
     long oldest = replica.nowNanos;

@@ -50,7 +50,10 @@ final class Quorum {
     return blockedIn(incoming, refuses) || (outgoing.length != 0 && blockedIn(outgoing, refuses));
   }
 
-  /** Returns whether all voters agree, as the first election of a group requires. */
+  /**
+   * Returns whether all voters agree. Unlike in standard Raft, a new group's first election must be
+   * unanimous.
+   */
   boolean allMatch(IntPredicate agrees) {
     return count(incoming, agrees) == incoming.length && count(outgoing, agrees) == outgoing.length;
   }

@@ -58,6 +58,7 @@ public final class RaftCore {
   private final LogComparison logMismatches;
 
   private final ConfigChange configChange;
+  // Makes automatic membership changes, such as recording incarnations.
   private final MembershipReconciler reconciler;
   private final StaleReplicaFilter staleReplicas;
   private final Invariants invariants;
@@ -518,7 +519,7 @@ public final class RaftCore {
         : Math.min(deadline, quiescence.nextHeartbeatNanos());
   }
 
-  /** Returns whether heartbeats are paused, so that the node must send and report keep-alives. */
+  /** Returns whether the idle group has paused heartbeats; node-level keep-alives replace them. */
   public boolean isQuiescent() {
     return quiescence.isPaused();
   }

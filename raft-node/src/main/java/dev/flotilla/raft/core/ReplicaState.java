@@ -9,7 +9,8 @@ import java.util.random.RandomGenerator;
  *
  * <p>The effective membership is the latest one in the log, committed or not. An incarnation is a
  * replica's random id, which changes when the replica loses its data; the membership registers the
- * one valid incarnation of each node. A group is initialised once any member is registered.
+ * one valid incarnation of each node. A group is initialised once any member is registered. A
+ * replacement is a replica that knows that it succeeds a lost one on the same node.
  */
 final class ReplicaState {
   final int self;

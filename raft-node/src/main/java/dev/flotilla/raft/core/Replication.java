@@ -134,7 +134,8 @@ final class Replication {
 
   private void onSuccess(Progress progress, long matchIndex) {
     if (matchIndex > replica.log.lastIndex()) {
-      // The follower has entries this leader never created. The next append detects the mismatch.
+      // The follower has entries this leader never created. The next append detects the mismatch
+      // through the log checksum that it carries.
       if (progress.mismatchIndex == 0) {
         progress.mismatchIndex = matchIndex;
         replica.out.emit(new Effect.LogDiffers(progress.node, matchIndex));

@@ -38,6 +38,7 @@ final class ReplicationPlan {
    */
   private long transferNanos;
 
+  // Whether the node has space to retain entries for lagging followers.
   private boolean hasSpace;
   private boolean isStateLarge;
 

@@ -5,7 +5,9 @@ import java.util.TreeMap;
 /**
  * Detects and reports messages whose sender is not the registered incarnation of its node (hazard
  * H50 in docs/internals/hazards.md). An incarnation is a replica's random id, which changes when
- * the replica loses its data; the membership registers the one valid incarnation of each node.
+ * the replica loses its data; the membership registers the one valid incarnation of each node. Any
+ * other incarnation is called stale or unknown. A member is unregistered until its incarnation is
+ * recorded.
  */
 final class StaleReplicaFilter {
   private final ReplicaState replica;

@@ -82,8 +82,8 @@ final class UnstableLog {
   }
 
   /**
-   * Returns the entries from {@code from}, which must be cached, to at most {@code to}, limited in
-   * size as by {@link LogReader#read}.
+   * Returns the entries from {@code from}, which must be cached, to at most {@code to}, limited to
+   * {@code maxBytes} but including at least one entry.
    */
   List<Entry> slice(long from, long to, long maxBytes) {
     Entry firstEntry = get(from);

@@ -34,8 +34,8 @@ public final class NodeIdentityFile {
   private static final Pattern FIRST_LINE = Pattern.compile("flotilla-node (\\d{1,6})( .*)?");
 
   /**
-   * The suffix of the first line, addressed to operators. When release 0.1 refuses a directory, it
-   * quotes that line and advises moving the directory away.
+   * The suffix of the first line. When release 0.1 refuses a newer directory, it quotes that line
+   * and advises moving the directory away; this note tells the operator to keep it.
    */
   private static final String DOWNGRADE_NOTE =
       " (of a newer Flotilla: keep this folder, and start that one)";

@@ -39,8 +39,8 @@ public final class NodeLevel {
   }
 
   /**
-   * Returns an instance backed by the directory's identity file. The values may be raised only
-   * after the node has recovered.
+   * Returns an instance backed by the directory's identity file, which stores all three values. The
+   * values may be raised only after the node has recovered its log at startup.
    */
   public static NodeLevel of(Disk disk, NodeIdentityFile file) {
     NodeIdentity owner = file.identity();
@@ -48,7 +48,8 @@ public final class NodeLevel {
         file.format(),
         file.level(),
         file.generation(),
-        // Read again, because recovery has changed the file since.
+        // Read the file again, because the node's startup may have changed it since this instance
+        // was created.
         change ->
             change.apply(
                 NodeIdentityFile.find(disk, owner.clusterId(), owner.node())

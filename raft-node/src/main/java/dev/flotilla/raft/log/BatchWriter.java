@@ -167,8 +167,10 @@ final class BatchWriter {
   /**
    * Buffers a record, and returns its location. Fields that the record type does not use are 0.
    *
+   * @param kind the code of an entry's kind (command, no-op or membership)
    * @param index a log index, the vote of a hard state, or the number of groups in a checkpoint
-   * @param timestampOrChecksum the timestamp of an entry, or the log's checksum at a base
+   * @param timestampOrChecksum the timestamp of an entry, or the chained checksum of the group's
+   *     entries up to a base
    */
   private long put(
       RecordType type,

@@ -47,7 +47,7 @@ public final class GroupLog implements LogReader {
 
   /**
    * Returns whether retaining the entry at {@code index} prevents the shared log from shrinking by
-   * {@code bytes}.
+   * {@code bytes}. The shared log shrinks only by deleting its oldest segment files.
    */
   public boolean blocksReclaim(long index, long bytes) {
     return log.blocksReclaim(LogPointer.sequence(state.entries().location(index)), bytes);

@@ -28,8 +28,9 @@ final class LogFormat {
   static final int VERSION = 3;
 
   /**
-   * The version number that data directories of format 2 (release 0.1) use for the same layout.
-   * Version 2 belongs to the older directory format 1.
+   * The version in the segment headers of release 0.1, whose layout is the same as that of {@link
+   * #VERSION}. Data directories have a separate format number, which is 2 in that release. Segment
+   * version 2 belongs to the older directory format 1.
    */
   static final int VERSION_IN_FORMAT_2 = 1;
 

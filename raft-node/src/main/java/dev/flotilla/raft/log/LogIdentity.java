@@ -12,7 +12,10 @@ import dev.flotilla.proto.level.Levels;
  *     segments
  */
 public record LogIdentity(int node, long incarnation, int format) {
-  /** Creates the identity of a log that release 0.1 can also read. */
+  /**
+   * Creates the identity of a log that release 0.1 can also read. {@link Levels} names the format
+   * versions after their releases.
+   */
   public LogIdentity(int node, long incarnation) {
     this(node, incarnation, Levels.V0_1);
   }

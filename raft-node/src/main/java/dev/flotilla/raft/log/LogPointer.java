@@ -8,8 +8,8 @@ package dev.flotilla.raft.log;
  */
 final class LogPointer {
   /**
-   * The location of an entry in a deleted segment. In an intact log, a later record makes every
-   * such entry obsolete.
+   * The placeholder that replay at startup uses for an entry whose segment file has been deleted.
+   * In an intact log, a later record compacts or replaces every such entry.
    */
   static final long ABSENT = -1;
 

@@ -54,6 +54,7 @@ final class LogRecovery {
   record LocatedRecord(Record record, String path, long location) {}
 
   void run() throws IOException {
+    // A crash may have interrupted the replacement of a damaged log by its repaired copy.
     LogRepair.finishReplacing(disk, directory);
     disk.createDirectories(directory);
     // A directory entry may not be durable yet if the process died between a rename and its fsync.

@@ -248,7 +248,8 @@ public final class LogRepair implements AutoCloseable {
         }
         next++;
       }
-      // The next segment supersedes the batches from its first batch number on.
+      // Crash recovery rewrites the last batches to a new segment, so the next segment supersedes
+      // the batches from its first batch number on.
       long limit = firstOfNext == null ? Long.MAX_VALUE : firstOfNext.number();
       long position = LogFormat.SEGMENT_HEADER_BYTES;
       while (nextBatch < limit) {
@@ -285,7 +286,10 @@ public final class LogRepair implements AutoCloseable {
     }
   }
 
-  /** Returns whether no later batch proves that the missing one had been synced. */
+  /**
+   * Returns whether the missing batch can be a torn write. Each batch records which earlier ones
+   * had been synced, so a later batch may prove otherwise.
+   */
   private boolean isTornTail(int at, long position, long missing) throws IOException {
     for (int i = at; i < scanners.size(); i++) {
       long from = i == at ? position : LogFormat.SEGMENT_HEADER_BYTES;

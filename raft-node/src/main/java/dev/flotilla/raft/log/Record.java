@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
  * entry of a group's log. A checkpoint is the summary of all groups at the start of a segment.
  *
  * @param type the record type, or null if its code is unknown
- * @param kind the code of an entry's kind
+ * @param kind the code of an entry's kind (command, no-op or membership)
  * @param index the index of an entry or a base, the vote of a hard state, or the number of groups
  *     in a checkpoint
- * @param timestampOrChecksum the timestamp of an entry, or the log checksum at a base ({@link
- *     SnapshotMeta#logChecksum})
+ * @param timestampOrChecksum the timestamp of an entry, or the chained checksum of the group's
+ *     entries up to a base ({@link SnapshotMeta#logChecksum})
  * @param bytes the whole record, including its header
  */
 record Record(

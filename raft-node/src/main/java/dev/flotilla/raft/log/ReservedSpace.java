@@ -45,6 +45,10 @@ final class ReservedSpace {
     this.background = background;
   }
 
+  /**
+   * Enables the ballast file and starts creating it. Until this call, {@link #reserve} does
+   * nothing.
+   */
   void request() {
     skipCreation.set(false);
     reserve();

@@ -131,9 +131,9 @@ final class SegmentAllocator {
   }
 
   /**
-   * Closes a segment after a failed start.
+   * Closes a new segment after opening the log has failed.
    *
-   * @param unwritten whether no batch was written to the segment, so that it can be deleted;
+   * @param unwritten whether nothing was written to the segment, so that it can be deleted;
    *     otherwise it may hold the only copy of some records
    */
   void abandon(Segment segment, boolean unwritten, Exception cause) {

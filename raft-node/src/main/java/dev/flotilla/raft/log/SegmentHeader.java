@@ -16,8 +16,9 @@ final class SegmentHeader {
   private SegmentHeader() {}
 
   /**
-   * Returns the header of a new segment. In a data directory that still has format 2 ({@code
-   * Levels.V0_1}), the layout is the same but carries the version number that release 0.1 expects.
+   * Returns the header of a new segment. The identity's format is the version of the whole data
+   * directory. If that is still format 2 ({@code Levels.V0_1}), the header has the same fields, but
+   * carries the segment version that release 0.1 expects.
    */
   static ByteBuffer encode(LogIdentity identity, long sequence) {
     ByteBuffer header =

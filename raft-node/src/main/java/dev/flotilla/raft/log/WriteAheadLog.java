@@ -26,8 +26,8 @@ public final class WriteAheadLog implements AutoCloseable {
   private static final long FIRST_ALLOCATION_BYTES = 256 << 10;
 
   /**
-   * A sync never spans segments, so it may overrun the segment size. The segment size divided by
-   * this is preallocated for the overrun.
+   * The records of one sync all go to one segment, so they may overrun its size. The segment size
+   * divided by this is preallocated for the overrun.
    */
   private static final int SLACK_DIVISOR = 16;
 
@@ -112,8 +112,9 @@ public final class WriteAheadLog implements AutoCloseable {
           new BatchWriter(
               options, active, recovery.nextBatch(), recovery.previousCrc(), reservedSpace);
       writer.startSegment(active, replay.groups().values());
-      // The records of the last sync may exist only in the kernel's cache. So they are moved to the
-      // new segment, and their old copy is dropped once that is synced.
+      // If the previous process died during its last sync, those records may exist only in the
+      // kernel's cache. So they are moved to the new segment, and their old copy is dropped once
+      // that is synced.
       replay.moveTo(active, writer, recovery.lastSyncRecords());
       replay.finish(directory);
       unwritten = false;
@@ -238,9 +239,9 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Returns whether no batch has been written since the last sync. Recovery then has no proof that
-   * the sync completed, and would mistake damage to its batches for a torn write. {@link #seal()}
-   * or the next sync provides the proof.
+   * Returns whether no batch has been written since the last sync. Each batch records which earlier
+   * ones were synced, so recovery then has no proof that the sync completed, and would mistake
+   * damage to its batches for a torn write. {@link #seal()} or the next sync provides the proof.
    */
   public boolean isUnsealed() {
     return failure == null && !writer.isDirty() && !writer.isSealed();

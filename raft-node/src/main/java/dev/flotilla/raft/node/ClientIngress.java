@@ -34,15 +34,18 @@ final class ClientIngress {
 
   /**
    * The amount by which an internal request may exceed the size limit. The control plane sends
-   * whole stored records, which are larger than the commands that created them. A transaction's
-   * lock record may have 4.5 MiB and 16,384 keys, regardless of the value size limit.
+   * whole stored records, which are larger than the commands that created them. The record of a
+   * prepared transaction's locks may have 4.5 MiB and 16,384 keys, regardless of the value size
+   * limit.
    */
   private static final int INTERNAL_EXTRA_BYTES = 6 << 20;
 
   /**
    * The request limits and the roll call handler of a hosted group.
    *
-   * @param acceptsLarge see {@link dev.flotilla.raft.fsm.StateMachine#acceptsLarge}
+   * @param acceptsLarge tests whether the state machine exempts a request from {@code
+   *     maxCommandBytes}, given its bytes and whether it is a command
+   * @param inflight the group's share of the node's limit on pending requests
    */
   record Group(
       int maxCommandBytes,

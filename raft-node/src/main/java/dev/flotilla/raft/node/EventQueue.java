@@ -38,11 +38,16 @@ public final class EventQueue implements ApplyEvent.Listener {
    * A Raft message for one group.
    *
    * @param incarnation the sending replica's random id, or 0 if unknown
-   * @param groupMillis the group's replicated wall-clock time at the sender, or 0 if unknown
+   * @param groupMillis the sender's reading of the clock that timestamps the group's log entries,
+   *     or 0 if unknown
    */
   record GroupMessage(int group, Message message, long incarnation, long groupMillis) {}
 
-  /** A reusable holder for the input of one pass. */
+  /**
+   * A reusable holder for the input of one pass. The internal events are split into {@code
+   * applyEvents}, which are results from the state machine and snapshot threads, and other {@code
+   * events}, such as admin requests.
+   */
   static final class PassInput {
     final ArrayList<ApplyEvent> applyEvents = new ArrayList<>();
     final ArrayDeque<LoopEvent> events = new ArrayDeque<>();

@@ -40,6 +40,7 @@ sealed interface LoopEvent {
   record MemberChangeRequested(ChangeMembersRequest request, MemberChangeListener listener)
       implements LoopEvent {}
 
+  /** Requests that a replica be opened on this node. */
   record OpenRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}
 
   /**
@@ -58,6 +59,7 @@ sealed interface LoopEvent {
   record SeedBootstrapRequested(ReplicaSpec spec, CompletableFuture<Boolean> done)
       implements LoopEvent {}
 
+  /** Requests that this node take part in bootstrapping a new, empty cluster. */
   record BootstrapRequested(CompletableFuture<Boolean> done) implements LoopEvent {}
 
   /**
@@ -79,8 +81,8 @@ sealed interface LoopEvent {
   record StepDone(Runnable next) implements LoopEvent {}
 
   /**
-   * Runs a step of {@link NodeBackup}. Exactly one of the two callbacks is called, and completes
-   * the caller's future.
+   * Runs a step of a backup request. Exactly one callback is called, and completes the caller's
+   * future: {@code run} normally, or {@code refuse} if the node has stopped or is overloaded.
    */
   record BackupRequested(Runnable run, Runnable refuse) implements LoopEvent {}
 

@@ -41,7 +41,9 @@ import java.util.function.Supplier;
  * <p>A backup agent (a process that takes backups) reads checkpoints and log entries, and stores
  * them in a target (a backup storage location). To take a cut (one consistent log position per
  * group), {@link #hold} delays new writes and returns the log ends, and {@link #release} confirms
- * them and resumes writing.
+ * them with a ReadIndex round and resumes writing.
+ *
+ * <p>Each group has a replicated wall clock, which timestamps its log entries and never goes back.
  */
 final class NodeBackup implements BackupHandler {
   private record Applied(long index, long stateHash) {}
@@ -169,7 +171,8 @@ final class NodeBackup implements BackupHandler {
   }
 
   /**
-   * Sets the backup progress that the node's status reports.
+   * Sets the backup progress that the node's status reports, by target name. {@link #showProgress}
+   * does so for a single unnamed target.
    *
    * @param clockGroup the group whose replicated wall clock timestamps the backups
    */

@@ -66,7 +66,10 @@ public final class NodeLoop {
   private final EventQueue queue;
   private final WriteAheadLog wal;
   private final SortedMap<Integer, Replica> replicas;
+
+  /** The replicas that this pass visits, because they have had input or a timer is due. */
   private final ActiveReplicas activeReplicas;
+
   private final ReplicaSet replicaSet;
   private final StatusReport statusReport;
   private final FatalHandler fatal;
@@ -152,6 +155,7 @@ public final class NodeLoop {
       activeReplicas.addDue(context.nowNanos);
       activeReplicas.forEach(Replica::tick);
       dispatchCalls();
+      // A state machine can schedule a command for its leader to propose at a given time.
       activeReplicas.forEach(Replica::proposeScheduledCommand);
       membershipChanges.advance();
       sendKeepAlives();
@@ -335,7 +339,10 @@ public final class NodeLoop {
     }
   }
 
-  /** Reports failures of the log's file thread now, not when the next segment is needed. */
+  /**
+   * Reports failures of the thread that preallocates and deletes log segments now, not when the
+   * next segment is needed.
+   */
   private void checkDisk() {
     try {
       wal.checkBackground();
@@ -388,7 +395,8 @@ public final class NodeLoop {
       }
     }
     quiet &= wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
-    // Without writes no group reaches its own limits, so a quiet node would keep its files forever.
+    // Without writes no group reaches its compaction threshold, so a quiet node would keep its
+    // files forever. Above the limit, even entries that a backup has yet to archive are given up.
     long limit = context.options.limits().maxWalBytes();
     long size = wal.sizeBytes();
     if (size <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {

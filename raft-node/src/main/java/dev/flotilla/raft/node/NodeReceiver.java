@@ -49,7 +49,7 @@ final class NodeReceiver implements Transport.Receiver {
       if (message.isPresent()) {
         messages.add(
             // A message carries the sending replica's random id (its incarnation), and may carry
-            // the time of the group's replicated wall clock.
+            // its reading of the clock that timestamps the group's log entries.
             new EventQueue.GroupMessage(
                 encoded.getGroup(),
                 message.get(),

@@ -231,8 +231,8 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   }
 
   /**
-   * Deletes a replica for disaster recovery and keeps a copy of it, provided that the replica has
-   * not changed since the earlier copy.
+   * Deletes a replica of a group that has lost its quorum and keeps a copy of it, provided that the
+   * replica has not changed since {@link #copyReplica} returned {@code earlierCopy}.
    */
   @Override
   public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy earlierCopy) {

@@ -50,6 +50,8 @@ final class PeerSet {
    * Updates the transport after membership changes. Called in every iteration of the node's event
    * loop.
    *
+   * @param active the replicas that this iteration has visited, and whose members may thus have
+   *     changed
    * @param awaitedNow the nodes that pending membership changes need a connection to. Only those
    *     with a known address are dialed
    */

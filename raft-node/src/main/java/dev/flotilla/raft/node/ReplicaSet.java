@@ -38,14 +38,16 @@ import org.slf4j.LoggerFactory;
 /**
  * A node's open replicas, and the steps that open and delete a replica while the node runs (hazard
  * H58 in docs/internals/hazards.md). Confined to the node's event loop thread, unless stated
- * otherwise. Slow file operations run on the snapshot worker.
+ * otherwise. Slow file operations run on the snapshot worker, a background thread.
  *
  * <p>A closing replica is removed from the event loop, then from the applier (which runs the state
  * machines), then from the snapshot worker. Each processes its work in order, so all events of the
  * old replica have reached the event loop before its group can be opened again.
  *
  * <p>An incarnation is a replica's random id, which changes when the replica loses its data. A seed
- * is an uploaded initial state from which a group is bootstrapped, as in a restore.
+ * is an uploaded initial state from which a group is bootstrapped, as in a restore. Committing a
+ * seed makes it replace the group's replica whenever that opens, even after a crash, until the
+ * bootstrap is finished.
  */
 final class ReplicaSet {
   private static final Logger log = LoggerFactory.getLogger(ReplicaSet.class);
@@ -135,6 +137,10 @@ final class ReplicaSet {
             opened.rollCalls::answer));
   }
 
+  /**
+   * Opens a replica. A spec that {@code isNew} bootstraps its group, and so also reopens an empty
+   * replica that was waiting to join.
+   */
   void open(ReplicaSpec spec, CompletableFuture<Boolean> done) {
     int group = spec.group();
     boolean isOpen = open.containsKey(group);
@@ -230,7 +236,8 @@ final class ReplicaSet {
     }
     Disk disk = context.env.disk();
     try {
-      // Blocks the loop for one small file write, once in a cluster's lifetime.
+      // The marker file makes a restart resume the bootstrap. Writing it blocks the loop, once in a
+      // cluster's lifetime.
       BootstrapMarker.set(disk);
     } catch (IOException e) {
       done.completeExceptionally(e);
@@ -310,7 +317,10 @@ final class ReplicaSet {
     }
   }
 
-  /** Deletes a group's data, in the crash-safe order that {@link Tombstones} describes. */
+  /**
+   * Deletes a group's data. A marker file ({@link Tombstones}) is written first, which makes a
+   * restart complete the deletion.
+   */
   private void erase(int group, Step then) {
     Disk disk = context.env.disk();
     partlyDeleted.add(group);

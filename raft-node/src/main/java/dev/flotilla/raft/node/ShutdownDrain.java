@@ -84,6 +84,8 @@ final class ShutdownDrain {
     if (stage == Stage.FINISHING
         && (timedOut || replicas.values().stream().allMatch(Replica::isDrained))) {
       stage = Stage.FLUSHING;
+      // The applier, which runs the state machines on another thread, finishes its queue and
+      // flushes them.
       context.applier.submit(new ApplierWork.Drain(() -> events.onEvent(new ApplyEvent.Drained())));
     }
     if (stage == Stage.FLUSHING && timedOut) {

@@ -96,8 +96,8 @@ final class StatusReport {
             // Settled means committed and not joint.
             .setMembershipSettled(core.membershipSettled())
             .setOutOfService(replica.outOfServiceReason().orElse(""))
-            // The group's replicated wall clock is read through the component that takes consistent
-            // cuts for backups. This is its lead over the voters' own clocks.
+            // Each group replicates a wall clock through its log, which can get ahead of the
+            // voters' system clocks. It is read through "cuts", the replica's backup component.
             .setTimeAheadMillis(replica.cuts.timeAheadMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());
@@ -155,7 +155,8 @@ final class StatusReport {
               .setPromote(member.promote())
               .setReplaces(member.replaces());
       for (CoreStatus.PeerStatus peer : core.peers()) {
-        // An unknown incarnation sends messages as this member, but is not the recorded one.
+        // An incarnation is unknown if it sends messages as this member, but the membership lists
+        // another.
         if (peer.node() == node) {
           status
               .setUnknownIncarnation(peer.unknownIncarnation())
@@ -172,6 +173,7 @@ final class StatusReport {
     return switch (membershipStatus) {
       case MEMBER -> MembershipStatus.MEMBERSHIP_STATUS_MEMBER;
       case JOINING -> MembershipStatus.MEMBERSHIP_STATUS_JOINING;
+      // The membership lists another incarnation of this node's replica.
       case REPLACED -> MembershipStatus.MEMBERSHIP_STATUS_REPLACED;
       case REMOVED -> MembershipStatus.MEMBERSHIP_STATUS_REMOVED;
     };

@@ -92,6 +92,8 @@ public final class NodeRecovery {
   private NodeRuntime recover(List<ReplicaSpec> configured, BackgroundWork background)
       throws IOException {
     Disk disk = env.disk();
+    // The marker file means that a new cluster's bootstrap is unfinished, so the replicas create
+    // their groups instead of joining them.
     boolean bootstrap = BootstrapMarker.isSet(disk);
     List<ReplicaSpec> specs = new ArrayList<>();
     for (ReplicaSpec spec : configured) {
@@ -166,6 +168,8 @@ public final class NodeRecovery {
     SnapshotStore store = new SnapshotStore(env.disk(), directory.snapshotsPath(), spec.group());
     StateMachine machine = StateRecovery.openMachine(spec, directory);
     try {
+      // A seed is committed from the decision to bootstrap from it until that has finished. Its
+      // base is its log position.
       Optional<SnapshotMeta> seed = Seeds.committedBase(env.disk(), spec.group());
       if (seed.isPresent()) {
         StateRecovery.install(
@@ -240,8 +244,8 @@ public final class NodeRecovery {
       try {
         spec = joinOnlyIfDeleted(spec);
         ReplicaDirectory directory = walRecovery.openOrCreateDirectory(spec, inWal);
-        // If the log has diverged from the group's, the state must be discarded first, which
-        // requires the WAL and so happens in finish().
+        // If the replica was flagged because its log differs from that of a quorum, the state must
+        // be discarded first, which requires the WAL and so happens in finish().
         state = directory.isLogDiverged() ? null : openState(spec, directory);
       } catch (IOException | RuntimeException e) {
         abandon(e);

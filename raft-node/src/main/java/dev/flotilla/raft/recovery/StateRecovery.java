@@ -16,7 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens one group's state machine and reconciles it with the log.
+ * Opens one group's state machine and reconciles it with the log. The {@code base} of a snapshot is
+ * its last entry, and that of the log is the entry before its first.
  *
  * <p>A crash leaves one kind of gap: the log was reset to a snapshot that the state machine has not
  * installed. The snapshot is then installed again. Other gaps are closed from the log or from an

@@ -40,7 +40,10 @@ import org.slf4j.LoggerFactory;
  * again. Only then is the log replaced by its intact part. The leader sends the missing entries.
  * Replicas that lost nothing keep their incarnation.
  *
- * <p>A seed is an uploaded initial state from which a group is bootstrapped, as in a restore.
+ * <p>A seed is an uploaded initial state from which a group is bootstrapped, as in a restore. A
+ * seed is committed from the decision to use it until the bootstrap has finished, and its base is
+ * its log position. {@link Tombstones} are the marker files of replica deletions. A spec's {@code
+ * bootstrap} is the group's initial membership, which is empty for a replica that joins.
  */
 final class WalRecovery {
   private static final Logger log = LoggerFactory.getLogger(WalRecovery.class);
@@ -309,7 +312,10 @@ final class WalRecovery {
     }
   }
 
-  /** Resets a replica whose log diverged from its group's, so that it rejoins as a new one. */
+  /**
+   * Resets a replica that was flagged because its log differs from that of a quorum, so that it
+   * rejoins as a new one.
+   */
   private void discardDivergedLog(int group, WriteAheadLog wal) throws IOException {
     ReplicaDirectory directory = directories.get(group);
     if (directory == null || !directory.isLogDiverged()) {

@@ -50,15 +50,24 @@ final class ApplyQueue {
   private final StateMachineHandle stateMachine;
   private final ClientRequests requests;
 
-  /** The group's replicated wall clock, which is advanced to each entry's timestamp. */
+  /**
+   * The group's replicated wall clock, which is advanced to each entry's timestamp. A read's {@code
+   * groupMillis} is a time on this clock.
+   */
   private final LeaderClock leaderClock;
 
-  /** The window's size, which follows that of the log cache and is thus smaller on a small heap. */
+  /**
+   * The window's size, which follows that of the Raft core's cache of log entries and is thus
+   * smaller on a small heap.
+   */
   private final long windowBytes;
 
   private final List<ReadyRead> readyReads = new ArrayList<>();
 
-  /** The pending requests for the state hash at an index above {@link #submittedIndex}. */
+  /**
+   * The pending requests for the state hash (a checksum of the state machine's contents) at an
+   * index above {@link #submittedIndex}.
+   */
   private final NavigableMap<Long, CompletableFuture<OptionalLong>> hashes = new TreeMap<>();
 
   /** The last entry that is committed and durable. */
@@ -107,10 +116,10 @@ final class ApplyQueue {
    * Returns the metadata for a snapshot, with the membership in effect at that position, never a
    * newer one (hazard H40).
    *
-   * <p>After damage that membership may be unknown, and is then empty. This is safe: a replica that
-   * installs the snapshot neither votes nor campaigns until a later entry names the members.
-   * Waiting for such an entry could block forever, when committing it needs the follower that waits
-   * for the snapshot.
+   * <p>After recovery from a damaged disk, that membership may be unknown, and is then empty. This
+   * is safe: a replica that installs the snapshot neither votes nor campaigns until a later entry
+   * names the members. Waiting for such an entry could block forever, when committing it needs the
+   * follower that waits for the snapshot.
    */
   SnapshotMeta baseAt(AppliedPosition position) {
     long index = position.index();

@@ -13,7 +13,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Computes, without side effects, the age of the backups in each target (backup storage location)
  * and whether they are overdue. A target is written either continuously by the backup service, or
- * by individual backups. Restore points are timestamped with the metadata group's replicated clock.
+ * by individual backups. A target reports the time of its newest complete backup ({@code
+ * backupMillis}) and of its newest restore point ({@code restorableMillis}), which archived log
+ * entries can make later. Both come from a wall clock that the metadata group replicates through
+ * its log.
  *
  * @param groupMillis the current time of that clock, if this node hosts the group. This time takes
  *     precedence over the node's wall clock, which may be wrong
@@ -128,9 +131,9 @@ record BackupAges(
   }
 
   /**
-   * Returns the age of a restore point. If the group's clock was ahead of the wall clocks, the wall
-   * clock is consulted too, because a clock that is ahead runs slowly and stands still while the
-   * group is down.
+   * Returns the age of a restore point. If the group's clock was ahead of the nodes' wall clocks,
+   * this node's wall clock is consulted too, because the group's clock then runs slowly to let them
+   * catch up, and stands still while the group is down.
    *
    * @param aheadMillis how far the group's clock was ahead when the restore point was recorded
    */

@@ -29,14 +29,17 @@ import org.jspecify.annotations.Nullable;
  * core. Every request is answered (hazard H31 in docs/internals/hazards.md):
  *
  * <ul>
- *   <li>not proposed: NOT_APPLIED, or the result of {@link StateMachine#screen};
+ *   <li>not proposed: NOT_APPLIED, or the result of {@link StateMachine#screen}, by which the state
+ *       machine rejects a command before it is logged;
  *   <li>proposed: APPLIED once the state machine has run the command, or UNKNOWN when the timeout
  *       passes, leadership is lost, or the replica stops;
  *   <li>queries: APPLIED with the result, or NOT_APPLIED, because they have no effect.
  * </ul>
  *
- * <p>Times are read from the group's replicated wall clock ({@link LeaderClock}). A roll call (a
- * client's own ReadIndex-style quorum check) never reaches this class.
+ * <p>Each entry and read gets a time from the group's replicated wall clock ({@link LeaderClock}),
+ * which decides which keys have expired. A quorum must have seen a read's time, so that no later
+ * leader uses an earlier one. A roll call (a client's own ReadIndex-style quorum check) never
+ * reaches this class.
  */
 final class ClientRequests {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -54,8 +57,8 @@ final class ClientRequests {
   private List<ClientCall> leaseQueries = new ArrayList<>();
 
   /**
-   * The commands that are delayed while a backup determines a consistent cut across all groups, or
-   * null if commands are not being delayed.
+   * The commands that are delayed while a backup determines a consistent cut (one log position per
+   * group), or null if commands are not being delayed.
    */
   private @Nullable List<ClientCall> delayed;
 
@@ -103,9 +106,10 @@ final class ClientRequests {
   }
 
   /**
-   * Returns whether the disk is too full for a command, in the log or in the state machine.
-   * Commands that free space may use most of the disk's reserve, and commands that free space only
-   * later may use half of it.
+   * Returns whether the disk is too full for a command, in the log or in the state machine. A disk
+   * is full when only a configured reserve is left. Commands that free space may use that reserve
+   * down to a critical level, and commands that free space only later ({@code leadsToSpace}), such
+   * as setting a TTL, may use half of it.
    */
   boolean lacksSpaceFor(ByteString command) {
     if (!hasSpace) {
@@ -237,8 +241,8 @@ final class ClientRequests {
 
   private void read(List<ClientCall> calls, boolean lease, Consumer<Input> step) {
     long id = nextId();
-    // Read the time before the round starts, because its heartbeats carry a time at least as late
-    // to the quorum.
+    // Read the time before the ReadIndex round starts, because its heartbeats carry a time at least
+    // as late to the quorum.
     reads.add(id, calls, lease ? leaseMillis() : leaderClock.millis());
     step.accept(new Input.Read(id, lease));
   }
@@ -255,7 +259,7 @@ final class ClientRequests {
 
   /**
    * Returns the end of the range of commands that share the next log entry. An internal command
-   * always gets a separate entry.
+   * (one from the control plane) always gets a separate entry.
    */
   private int endOfEntry(List<ClientCall> calls, int from) {
     if (calls.get(from).isInternal()) {

@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>First the state machine is flushed. Then the log is compacted up to the flushed position,
  * minus a reserve for slow followers, but not past an entry that a backup agent (a process that
- * archives the log) still needs. The size limit of the node's shared log overrides that; see {@link
- * #dropRetention}.
+ * archives the log) still needs. The size limit of the write-ahead log that the node's groups share
+ * overrides that; see {@link #dropRetention}.
  */
 final class CompactionPolicy {
   private static final long RETRY_NANOS = 1_000_000_000L;
@@ -139,8 +139,8 @@ final class CompactionPolicy {
   }
 
   /**
-   * Returns whether the last compaction was forced and still waits for a follower's snapshot.
-   * Another flush would then free nothing.
+   * Returns whether the last compaction was forced and is still postponed by a snapshot transfer to
+   * a follower. Another flush would then free nothing.
    */
   boolean isForcedCompactionPending(GroupLog log) {
     return forced && log.base().index() < requestedIndex;

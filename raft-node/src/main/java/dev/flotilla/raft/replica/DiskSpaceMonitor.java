@@ -30,8 +30,8 @@ public final class DiskSpaceMonitor {
   private static final int CRITICAL_DIVISOR = 4;
 
   /**
-   * Below this multiple of the reserve, a node is not a target for disk-full leadership transfers.
-   * The hysteresis prevents flapping.
+   * Below this multiple of the reserve, a node does not take over the leadership from a node whose
+   * disk is full. The hysteresis prevents flapping.
    */
   private static final int LOW_FACTOR = 2;
 

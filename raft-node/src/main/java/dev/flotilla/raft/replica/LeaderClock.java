@@ -10,9 +10,9 @@ import java.util.function.LongSupplier;
  * ahead:
  *
  * <ul>
- *   <li>The clock never goes back, and is never behind a time in an entry, a heartbeat or a vote. A
- *       quorum has seen a read's time before the read is answered, so a key that expired under one
- *       leader does not reappear under the next.
+ *   <li>The clock never goes back, and is never behind a reading of it that an entry, a heartbeat
+ *       or a vote has carried. A quorum has seen a read's time before the read is answered, so a
+ *       key that expired under one leader does not reappear under the next.
  *   <li>A lag of more than a second, as after downtime, is corrected immediately, before a new
  *       leader timestamps its first command. So no key that is set afterwards expires early.
  *   <li>Other differences are slewed, by at most an eighth of the elapsed time.

@@ -26,7 +26,10 @@ public final class LogRetention {
 
   private SortedMap<String, TargetRecord> targets = new TreeMap<>();
 
-  /** The group whose replicated clock timestamps the backups. */
+  /**
+   * The id of the group whose clock timestamps the backups. Each group replicates a wall clock
+   * through its log.
+   */
   private int clockGroup;
 
   public synchronized void setTargets(Map<String, TargetRecord> recorded, int newClockGroup) {
@@ -40,8 +43,7 @@ public final class LogRetention {
         .allMatch(target -> target.getProgress().getSerializedSize() == 0)) {
       return Optional.empty();
     }
-    // A replica exposes its group's clock through the component that takes consistent cuts for
-    // backups.
+    // A replica exposes its group's clock through "cuts", its backup component.
     OptionalLong groupMillis =
         replicas.stream()
             .filter(replica -> replica.group == clockGroup && replica.leader() != 0)

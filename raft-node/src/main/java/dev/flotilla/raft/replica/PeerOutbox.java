@@ -61,7 +61,7 @@ public final class PeerOutbox {
         PeerReport.MAX_UPTIME_MILLIS);
   }
 
-  /** Queues a keep-alive, which replaces the heartbeats of all idle groups. */
+  /** Queues a node-level keep-alive, which replaces the heartbeats of all idle groups. */
   public void addKeepAlive(int node) {
     if (acceptsPulses(node)) {
       pulsesTo(node).setKeepAlive(true);

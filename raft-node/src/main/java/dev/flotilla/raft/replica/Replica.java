@@ -88,7 +88,7 @@ public final class Replica implements Effects {
   /** Term and vote written in this pass and not yet reported as durable. */
   private @Nullable HardState writtenHardState;
 
-  /** The earliest time at which the {@link ElectionRateLimiter} allows the next election. */
+  /** The earliest time at which the node's rate limit on elections allows this replica's next. */
   private long nextElectionNanos = Long.MIN_VALUE;
 
   private long wakeProposalId;
@@ -244,11 +244,12 @@ public final class Replica implements Effects {
     return context.nowNanos >= nextElectionNanos;
   }
 
-  /** Handles a peer's message; {@code groupMillis} is its {@link LeaderClock} time, or 0. */
+  /** Handles a peer's message; {@code groupMillis} is the group's replicated time there, or 0. */
   public void receive(Message message, long incarnation, long groupMillis) {
     if (message instanceof Message.HeartbeatReply && !message.isPulse()) {
       metrics.heartbeatsAcked.incrementAndGet();
     }
+    // A follower whose disk is almost full drops appends of commands.
     if (context.disk.ignores(message, context.nowNanos)) {
       return;
     }
@@ -310,6 +311,7 @@ public final class Replica implements Effects {
           snapshots.onPublished(published.snapshot(), term);
       case ApplyEvent.SnapshotFailed failed -> snapshotFailed(failed.reason());
       case ApplyEvent.SnapshotReceived received -> {
+        // Remember the snapshot's files, in case the core decides to install it.
         applyQueue.setOffered(received.directory());
         step(new Input.SnapshotReceived(received.from(), received.term(), received.base()));
       }
@@ -373,6 +375,7 @@ public final class Replica implements Effects {
 
   /** Requires an applied entry of this term; until then the log may already hold the command. */
   private boolean mayProposeScheduled() {
+    // Requests are delayed while a cut is taken.
     return isLeader() && !draining && !requests.isDelaying() && applyQueue.applied().term() == term;
   }
 
@@ -514,7 +517,7 @@ public final class Replica implements Effects {
     }
   }
 
-  /** Submits as many committed entries as the applier may queue, and then the confirmed reads. */
+  /** Hands the apply thread as many committed entries as it may queue, then the confirmed reads. */
   public void submitCommitted() {
     if (failure != null) {
       return;
@@ -587,6 +590,7 @@ public final class Replica implements Effects {
     }
     requests.close(error, message);
     applyQueue.refuseReads(error, message);
+    // End the pending requests for a hash of the state.
     applyQueue.abandonHashes();
     cuts.close();
   }

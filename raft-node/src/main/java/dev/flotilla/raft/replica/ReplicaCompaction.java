@@ -21,8 +21,8 @@ public final class ReplicaCompaction {
   private final CompactionPolicy policy;
 
   /**
-   * Whether the last compaction was forced by the shared log's size limit, and not merely by the
-   * cleanup of an idle node.
+   * Whether the last compaction was forced because the shared log exceeded its size limit. An idle
+   * node also forces compactions below that limit, to free disk space.
    */
   private boolean wasOverLimit;
 
@@ -89,7 +89,8 @@ public final class ReplicaCompaction {
    * oldest segment from being deleted (hazard H53 in docs/internals/hazards.md).
    */
   public void startNow(boolean isOverLimit) {
-    // When disk space is low, the next compaction stops waiting for a lagging follower.
+    // A forced compaction may still be waiting for a follower to receive a snapshot. Start another
+    // then only if disk space is low, or the limit has been exceeded since.
     boolean waitsForFollower =
         (wasOverLimit || !isOverLimit)
             && policy.isForcedCompactionPending(groupLog)

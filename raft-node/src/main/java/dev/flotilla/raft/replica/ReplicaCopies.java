@@ -144,8 +144,8 @@ public final class ReplicaCopies {
     DiskFiles.write(disk, copy.getFolder() + DESCRIPTION, ByteBuffer.wrap(kept.toByteArray()));
     disk.syncDirectory(copy.getFolder());
     disk.createDirectories(KEPT);
-    // An existing directory is from an attempt that ended before it deleted the replica, so the
-    // data is not lost.
+    // A recovery deletes a replica only after keeping its copy. An existing directory is thus from
+    // an interrupted attempt, and the replica still has the data.
     disk.deleteRecursively(directory);
     disk.rename(copy.getFolder(), directory);
     disk.syncDirectory(KEPT);

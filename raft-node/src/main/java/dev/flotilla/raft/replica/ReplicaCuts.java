@@ -12,9 +12,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * A leader's part in taking a consistent cut for a backup: one log position per group, at which all
- * logs ended at a common instant. The coordinator first has every leader {@linkplain #hold hold}
- * (delay) new writes and report its log end, and then has it confirm that position and release the
- * writes. Confined to the node's event loop thread.
+ * logs ended at a common instant. The node that coordinates the cut first has every leader
+ * {@linkplain #hold hold} (delay) new writes and report its log end, and then has it confirm that
+ * position and release the writes. Confined to the node's event loop thread.
  *
  * <p>A position is confirmed if the log ended there from the hold to the release, the replica still
  * led in the same term after the release, and the entry is committed. So at any instant between
@@ -61,7 +61,10 @@ public final class ReplicaCuts {
     this.leaderClock = leaderClock;
   }
 
-  /** Returns the group's replicated wall-clock time, in milliseconds since 1970. */
+  /**
+   * Returns the group's time in milliseconds since 1970. This replicated clock follows the
+   * wall-clock readings that the voters send to the leader, but never goes back.
+   */
   public long groupMillis() {
     return leaderClock.millis();
   }

@@ -60,6 +60,7 @@ public final class ReplicaDirectory implements AutoCloseable {
    * Opens the directory of an existing replica, or empty if there is none.
    *
    * @param name node and group, for log lines
+   * @param owner identifies the node and data directory to which the files must belong
    * @param random generates new incarnations
    * @throws ReplicaDamagedException when term and vote are lost
    */

@@ -87,9 +87,9 @@ final class ReplicaSender {
 
   /**
    * Cancels an announced heartbeat pause, because this leader stops while its node keeps running.
-   * Otherwise the followers would treat the node's keep-alives as signs of a live leader until the
-   * pause ends (hazard H55). The last heartbeats are resent without the announcement, which does
-   * not need the Raft core and promises nothing new.
+   * During a pause, followers accept node-to-node keep-alives in place of heartbeats, so they would
+   * not notice until the pause ends (hazard H55). The last heartbeats are resent without the
+   * announcement, which does not need the Raft core and promises nothing new.
    */
   void cancelHeartbeatPause() {
     for (Message.Heartbeat last : List.copyOf(pauseAnnouncements.values())) {

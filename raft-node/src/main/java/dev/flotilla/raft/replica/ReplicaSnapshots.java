@@ -9,9 +9,10 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Coordinates the creation of the snapshots that a leader sends to lagging followers. At most one
- * is created at a time, and every follower that needs one meanwhile gets that one. The Raft core
- * decides when to retry after a failure.
+ * Coordinates the creation of the snapshots that a leader sends to lagging followers. The state
+ * machine writes a checkpoint into a staging directory, which is then published as a stored
+ * snapshot. At most one is created at a time, and every follower that needs one meanwhile gets that
+ * one. The Raft core decides when to retry after a failure.
  */
 final class ReplicaSnapshots {
   private final ReplicaContext context;

@@ -58,8 +58,8 @@ public final class ReplicaTransfers {
   }
 
   /**
-   * Returns the time since a transfer was last requested, so that leader balancing does not undo it
-   * immediately.
+   * Returns the time since a transfer was last requested, so that the automatic balancing of
+   * leaders across nodes does not undo it immediately.
    */
   public OptionalLong sinceRequestedNanos() {
     return since(requestedNanos);

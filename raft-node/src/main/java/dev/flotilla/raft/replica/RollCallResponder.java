@@ -43,7 +43,9 @@ public final class RollCallResponder {
   private final CoreView core;
   private final long incarnation;
 
-  /** The group's replicated wall clock. */
+  /**
+   * The group's replicated wall clock, by which keys expire. The leader's replies carry its time.
+   */
   private final LeaderClock clock;
 
   private final StateMachineHandle stateMachine;
@@ -60,7 +62,10 @@ public final class RollCallResponder {
   // Confined to the node's event loop thread.
   private Membership publishedMembership = Membership.EMPTY;
 
-  /** A random id that is renewed each time this replica becomes the leader. */
+  /**
+   * A random id that is renewed each time this replica becomes the leader, by which clients
+   * distinguish periods of leadership even if a term repeats after a restore.
+   */
   private long leadershipId;
 
   RollCallResponder(

@@ -31,14 +31,15 @@ import java.util.regex.Pattern;
  * seeds/g7.incoming   being received; deleted at the next startup
  * seeds/g7.sealed     complete and durable
  * seeds/g7.founding   committed for bootstrap; replaces the group's replica whenever that opens
- * seeds/g7.founded    bootstrap finished; only SEED remains, until the operator's command ends
+ * seeds/g7.founded    bootstrap finished; only SEED remains, until the sender discards it
  * </pre>
  *
  * <p>A replica sends no message until its bootstrap has finished. So after a crash it can be
  * recreated from the seed without forgetting a vote (hazard H50 in docs/internals/hazards.md).
  *
  * <p>An instance receives seeds, and is confined to one thread. Its methods throw {@link
- * IllegalArgumentException} for a request that is invalid or does not refer to the current seed.
+ * IllegalArgumentException} for a request that is invalid or does not refer to the seed being
+ * received.
  */
 public final class Seeds {
   private static final String DIRECTORY = "seeds";
@@ -149,7 +150,10 @@ public final class Seeds {
     }
   }
 
-  /** Lists the seeds. A seed whose bootstrap is in progress is listed as sealed. */
+  /**
+   * Lists the seeds as sealed or founded (bootstrapped). A seed whose bootstrap is in progress is
+   * listed as sealed.
+   */
   public SeedList list() throws IOException {
     SeedList.Builder list = SeedList.newBuilder();
     for (int group : groups(disk, "\\.[a-z]+")) {

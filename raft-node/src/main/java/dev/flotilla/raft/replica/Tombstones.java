@@ -11,11 +11,11 @@ import java.util.regex.Pattern;
 /**
  * The marker files of deleted replicas, beside the groups' directories.
  *
- * <p>A deletion writes {@code groups/g<id>.deleting}, then the write-ahead log's REMOVE record,
- * then deletes the directory. After a crash, the next start finds the marker and repeats the other
- * steps. At the end the marker becomes {@code groups/g<id>.deleted} and stays: a node that has had
- * a replica of a group may join it again, but never bootstraps it again (hazard H50 in
- * docs/internals/hazards.md).
+ * <p>A deletion writes {@code groups/g<id>.deleting}, then a record that removes the group from the
+ * node's shared write-ahead log, then deletes the directory. After a crash, the next start finds
+ * the marker and repeats the other steps. At the end the marker becomes {@code
+ * groups/g<id>.deleted} and stays: a node that has had a replica of a group may join it again, but
+ * never bootstraps it again (hazard H50 in docs/internals/hazards.md).
  */
 public final class Tombstones {
   private static final String DELETING = ".deleting";

@@ -12,8 +12,9 @@ import java.util.Optional;
  */
 final class WakeSchedule {
   /**
-   * The interval at which a far-off wake-up is rechecked, because the group's replicated wall clock
-   * and the monotonic clock may drift apart.
+   * The interval at which a far-off wake-up is rechecked, because wake-ups are scheduled in {@code
+   * groupMillis} (the time with which the leader stamps log entries), which may drift from the
+   * monotonic clock.
    */
   private static final long RECHECK_NANOS = 1_000_000_000L;
 

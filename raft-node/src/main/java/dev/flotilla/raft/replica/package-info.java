@@ -11,11 +11,12 @@
  *
  * <ul>
  *   <li>The first election of a group that is listed in the cluster's configuration file needs all
- *       voters and {@code flotilla init}, because an empty disk may mean that data was lost.
+ *       voters and an operator's {@code flotilla init}, because an empty disk may mean that data
+ *       was lost.
  *   <li>The instruction to bootstrap a later group names the initial members by their incarnations.
  *       So it needs no {@code init}, and a wiped node cannot bootstrap the group a second time.
  *   <li>Messages from non-members are accepted only while there is no leader. The sender's commit
- *       index, snapshot and time do not count until the log lists it as a member.
+ *       index, snapshot and clock reading do not count until the log lists it as a member.
  * </ul>
  *
  * <p>On a full disk, committed entries wait for space, and votes use reserved space.

@@ -167,13 +167,14 @@ public final class ClientCall {
   /**
    * Runs this query on the state machine, which consumes the body, and returns the result.
    *
-   * @param groupMillis the group's replicated wall-clock time
+   * @param groupMillis the group's current time, against which the query checks expiry times
    */
   public byte[] runQuery(StateMachine machine, long groupMillis) {
     byte[] query = takeBody().toByteArray();
     if (kind == Kind.ROLL_CALL) {
       if (replyFields != null && replyFields.getGroupMillis() < machine.clockMillis()) {
-        // Later entries were applied while this call waited.
+        // Entries with later timestamps were applied while this call waited, so report the latest
+        // one.
         replyFields = replyFields.toBuilder().setGroupMillis(machine.clockMillis()).build();
       }
       return machine.rollCall(query);

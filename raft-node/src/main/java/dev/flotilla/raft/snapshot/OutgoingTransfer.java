@@ -26,7 +26,8 @@ import org.slf4j.LoggerFactory;
  * Sends one snapshot to one peer, starting with an offer that contains the manifest. The receiver
  * reports the next position it needs; the sender keeps a window of chunks in flight from there.
  * Lost messages, broken connections and restarts are handled alike: after a timeout the snapshot is
- * offered again under a new transfer id, and the reply says where to continue.
+ * offered again under a new transfer id, and the reply says where to continue. A snapshot's base is
+ * the last log position that it covers.
  */
 final class OutgoingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutgoingTransfer.class);
@@ -35,13 +36,16 @@ final class OutgoingTransfer implements AutoCloseable {
   private static final long MAX_RETRY_NANOS = 2_000_000_000L;
   private static final long AFTER_DISCONNECT_NANOS = 20_000_000L;
 
-  /** Retry interval while the stream's buffer is full. */
+  /**
+   * The retry interval while the buffer of the bulk stream (the separate connection for snapshots)
+   * is full.
+   */
   static final long STREAM_FULL_NANOS = 5_000_000L;
 
   /**
-   * The rate below which the node's budget for background work never throttles a transfer. The
-   * leader retains its log long enough for a transfer at 8 MiB per second, so a slower transfer
-   * might have to be repeated forever.
+   * The rate below which the background budget (which slows a node's snapshots and backups as
+   * client load grows) never throttles a transfer. The leader retains its log long enough for a
+   * transfer at 8 MiB per second, so a slower transfer might have to be repeated forever.
    */
   private static final long MIN_BYTES_PER_SECOND = 12 << 20;
 
@@ -258,6 +262,10 @@ final class OutgoingTransfer implements AutoCloseable {
     retryNanos = Math.max(FIRST_RETRY_NANOS, Math.min(maxRetryNanos, retryNanos * 2));
   }
 
+  /**
+   * Returns the round-trip time to a peer in another data centre, or 0 if the peer is local or has
+   * not been measured.
+   */
   private long wanRttNanos() {
     return context.transport().wanRttNanos(peer);
   }
@@ -353,7 +361,7 @@ final class OutgoingTransfer implements AutoCloseable {
         yield 0;
       }
       case DAMAGED -> {
-        // The next request then creates a new snapshot.
+        // The next attempt to send a snapshot then creates a new one.
         store.discard(snapshot);
         fail(failure + ", and the local copy is damaged");
         yield 0;

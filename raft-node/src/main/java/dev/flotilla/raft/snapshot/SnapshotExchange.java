@@ -75,6 +75,8 @@ public final class SnapshotExchange {
     /**
      * Reports that a complete, verified and durable snapshot is in the group's store. The snapshot
      * may be newer than the offered one. The call is repeated when the sender missed the reply.
+     *
+     * @param base the last log position that the snapshot covers
      */
     void onReceived(int group, int from, long term, SnapshotMeta base);
 
@@ -125,6 +127,11 @@ public final class SnapshotExchange {
   /** The snapshot directory of each group that this process last verified. */
   private final Map<Integer, String> knownIntact = new HashMap<>();
 
+  /**
+   * Creates an instance.
+   *
+   * @param backgroundBudget slows the node's snapshots and backups as client load grows
+   */
   public SnapshotExchange(
       int self,
       Disk disk,
@@ -209,7 +216,10 @@ public final class SnapshotExchange {
     wakeUp.run();
   }
 
-  /** Receives a message from the snapshot stream; drops it when the inbox is full. Thread-safe. */
+  /**
+   * Receives a message from the bulk stream (the separate connection for snapshots); drops it when
+   * the inbox is full. Thread-safe.
+   */
   public void onBulk(int from, BulkMessage message) {
     int size = message.getSerializedSize();
     synchronized (inbox) {
@@ -238,6 +248,7 @@ public final class SnapshotExchange {
     wakeUp.run();
   }
 
+  /** Sets the callback that wakes the worker thread when work is enqueued. */
   public void onWork(Runnable wakeUp) {
     this.wakeUp = wakeUp;
   }

@@ -11,7 +11,8 @@ import java.util.function.LongSupplier;
  * The resources that all snapshot transfers of a node share.
  *
  * @param rateLimiter the rate limit of all outgoing transfers
- * @param backgroundBudget the node's budget for background work, which snapshots share with backups
+ * @param backgroundBudget the node's time budget for background work, which snapshots share with
+ *     backups
  */
 record TransferContext(
     int self,

@@ -70,7 +70,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
     balancers.onStatusRequest(MethodAccess.caller(), request);
-    // Balancers poll the status every few seconds, so no timer is needed.
+    // Log the summary of mass deletions that exceeded the audit log's rate limit. Balancers poll
+    // the status every few seconds, so no timer is needed.
     clientDeletions.flushIfDue();
     CompletableFuture<NodeStatus> status =
         node.status(request.getStateHash()).thenApply(this::addProcessInfo);
@@ -93,7 +94,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         .setHeapBytes(Runtime.getRuntime().maxMemory())
         .addAllOldClients(oldClients.get())
         .addAllBalancers(balancers.list())
-        // The failing background tasks of this process and of its process supervisor.
+        // The failing background tasks of this process and of its supervisor (flotilla up), if it
+        // has one.
         .addAllFailingTasks(Tasks.PROCESS.failing())
         .addAllFailingTasks(balancers.failingTasksOfSupervisor())
         .build();
@@ -109,7 +111,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
     }
     if (!request.getCaller().isEmpty()
         && MethodAccess.mayConfigure(CallAttributes.current(), cluster)) {
-      node.recordDeletion(request); // the balancer has limited the rate
+      node.recordDeletion(request); // a trusted balancer has already rate-limited its reports
     } else {
       // A client may report only its own deletes by prefix.
       clientDeletions.add(

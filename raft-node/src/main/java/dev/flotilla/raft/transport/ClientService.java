@@ -64,8 +64,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   }
 
   /**
-   * Returns the equivalent service for the control plane, whose requests are internal and may be
-   * privileged.
+   * Returns the equivalent service for the control plane, whose requests may be privileged. {@code
+   * submitOwn} marks them as coming from a node instead of a client.
    */
   BindableService controlService() {
     return new ControlGrpc.ControlImplBase() {
@@ -138,6 +138,10 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     /** The feature level that the client has declared, or -1 until its first batch is accepted. */
     private volatile int level = -1;
 
+    /**
+     * Whether the client is an application that connects directly. Health reports track such
+     * requests.
+     */
     private boolean bypassesBalancer;
 
     RequestObserver(

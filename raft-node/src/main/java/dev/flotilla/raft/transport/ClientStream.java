@@ -15,8 +15,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
  * Sends replies to one client. Any thread may reply; the stream's event loop batches the replies
  * and sends them as fast as the client reads (hazard H54 in docs/internals/hazards.md).
  *
- * <p>A reply counts against the {@link ReplyBudget} until the operating system has taken it. gRPC
- * gets one batch at a time and signals readiness once that batch is fully written.
+ * <p>A reply counts against the {@link ReplyBudget} (the process's memory limit for unread replies)
+ * until the operating system has taken it. gRPC gets one batch at a time and signals readiness once
+ * that batch is fully written.
  */
 final class ClientStream implements ClientChannel {
   private static final int MAX_BATCH_REPLIES = 1_024;

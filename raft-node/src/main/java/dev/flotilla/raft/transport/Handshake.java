@@ -16,10 +16,10 @@ import java.util.regex.Pattern;
  * replica's id in every message.
  *
  * <p>The protocol version is the feature level (the cluster-wide version that enables new formats).
- * Two nodes connect if each supports the version that the other requires. A node that receives a
- * higher version learns that the cluster has reached it, and records that before it receives any
- * entry. A node without data adopts the generation (the random id of the cluster's last restore) in
- * the same way.
+ * Two nodes connect if each supports (up to {@code newestVersion}) the version that the other
+ * requires ({@code protocolVersion}). A node that receives a higher version learns that the cluster
+ * has reached it, and records that before it receives any entry. A node without data adopts the
+ * generation (the random id of the cluster's last restore) in the same way.
  *
  * @param self this node's id
  * @param incarnation the random id of this node's data directory

@@ -57,7 +57,7 @@ final class MethodAccess implements ServerInterceptor {
           allow(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
           allow(ControlGrpc.getExchangeMethod(), NODE),
           allow(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
-          // This service aggregates the balancers' load reports.
+          // LoadBoards is the service that aggregates the balancers' load reports.
           allow(LoadBoardsGrpc.getPostMethod(), BALANCER),
           allow(LoadBoardsGrpc.getReadMethod(), BALANCER, ADMIN),
           allow(ClientGrpc.getLayoutMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
@@ -76,6 +76,7 @@ final class MethodAccess implements ServerInterceptor {
           allow(RestoreGrpc.getFoundMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getDiscardMethod(), BALANCER, ADMIN),
           allow(RestoreGrpc.getListSeedsMethod(), BALANCER, ADMIN),
+          // Recovery rebuilds a group that has lost its quorum from a copy of a surviving replica.
           allow(RecoveryGrpc.getInspectMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getReadSlotsMethod(), BALANCER, ADMIN),
           allow(RecoveryGrpc.getCopyReplicaMethod(), BALANCER, ADMIN),
@@ -87,7 +88,7 @@ final class MethodAccess implements ServerInterceptor {
           allow(CutsGrpc.getReleaseMethod(), NODE),
           allow(BackupSourceGrpc.getTakeCutMethod(), BACKUP, ADMIN),
           allow(BackupSourceGrpc.getReadLogMethod(), BACKUP, ADMIN),
-          // The record is the state of backups in the metadata group.
+          // These methods access the metadata group's record of backup progress and leases.
           allow(BackupSourceGrpc.getReadRecordMethod(), BACKUP, ADMIN),
           allow(BackupSourceGrpc.getUpdateRecordMethod(), BACKUP, ADMIN),
           // A balancer streams a checkpoint for etcd's snapshot call.

@@ -33,6 +33,7 @@ final class Peer {
   /** Measures the round-trip time, to detect a peer in another data centre. */
   private final PeerDistance distance;
 
+  /** This node's handler of incoming messages and connection events. */
   private final Receiver receiver;
 
   /** The dialers of the links, or an empty list while this node does not dial the peer. */

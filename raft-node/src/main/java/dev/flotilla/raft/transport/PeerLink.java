@@ -22,8 +22,8 @@ import org.slf4j.LoggerFactory;
  * by the node with the higher id does not replace one dialed by the other, so that both keep the
  * same stream when they dial at the same time.
  *
- * <p>Thread-safe. Streams run on different event loops; the lock orders the receiver's
- * notifications.
+ * <p>Thread-safe. Streams run on different event loops; the lock orders the notifications to the
+ * receiver (this node's handler of incoming messages and connection events).
  */
 final class PeerLink<M extends MessageLite> {
   private static final Logger log = LoggerFactory.getLogger(PeerLink.class);

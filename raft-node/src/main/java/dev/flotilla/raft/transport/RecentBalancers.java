@@ -14,7 +14,8 @@ import java.util.function.LongSupplier;
 /**
  * Discovers a cluster's balancers from their status requests, which each balancer sends to every
  * node at least every five seconds. This class also keeps the failing background tasks that
- * balancers and the process supervisor report in such requests. Thread-safe.
+ * balancers and a local cluster's supervisor ({@code flotilla up}) report in such requests.
+ * Thread-safe.
  */
 public final class RecentBalancers {
   /** A balancer that has stopped is listed for this long. */
@@ -41,8 +42,8 @@ public final class RecentBalancers {
       supervisorFailures = Tasks.sanitize(request.getFailingTasksList());
       supervisorNanos = nanoTime.getAsLong();
     }
-    // Release 0.1 does not identify the caller. Its balancers are recognized because they poll for
-    // events, although its command-line tools do so too in watch mode.
+    // Release 0.1 does not identify the caller. Its balancers are recognized because they poll the
+    // node's event log, although its command-line tools do so too in watch mode.
     Program caller = request.getCaller();
     if (request.hasCaller() ? !caller.getBalancer() : request.getEventsAfter() == 0) {
       return;

@@ -25,7 +25,10 @@ sealed interface StreamType<M extends MessageLite> {
   /** Returns the handshake's {@link Hello}, if the message contains one. */
   Optional<Hello> extractHello(M message);
 
-  /** Returns the number of items for the receiver in the message, counting a keep-alive as one. */
+  /**
+   * Returns the number of items that the message delivers to this node's {@link Receiver}. A
+   * keep-alive, which replaces the heartbeats of all idle groups, counts as one.
+   */
   int count(M message);
 
   StreamObserver<M> open(Channel channel, StreamObserver<M> inbound);

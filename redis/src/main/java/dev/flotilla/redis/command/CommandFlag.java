@@ -33,8 +33,8 @@ public enum CommandFlag implements CommandTrait {
    */
   RUNS_SCRIPT,
   /**
-   * The command needs the function libraries, so the key that stores them is prefetched with the
-   * command's keys.
+   * The command needs the libraries of FUNCTION LOAD. They are stored in one key, which the
+   * balancer prefetches from the cluster with the command's keys.
    */
   CALLS_FUNCTION,
   /**
@@ -50,7 +50,10 @@ public enum CommandFlag implements CommandTrait {
    * without running the handler.
    */
   PLAIN_GET,
-  /** The command needs the values of its string keys, so even large values are prefetched. */
+  /**
+   * The command needs the values of its string keys, so the balancer prefetches even large values,
+   * which it otherwise omits.
+   */
   READS_STRINGS,
   /**
    * The command writes, but is allowed on a full disk. Every write command without {@link #DENYOOM}

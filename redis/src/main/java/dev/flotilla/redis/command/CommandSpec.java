@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
  * @param arity the number of arguments including the name, or the negated minimum if the number
  *     varies
  * @param summary a one-sentence description for the manual
- * @param handler the implementation, or null if the session or the connection runs the command
+ * @param handler the implementation, or null if the code that manages the client's connection runs
+ *     the command
+ * @param sessionHandling any special handling by the connection's session, which keeps state such
+ *     as MULTI, SELECT and subscriptions
  * @param awaitedType the key type that a blocking command waits for
  * @param plainSet the argument layout of a SET variant that can be written without reading the key,
  *     or null for other commands
@@ -104,8 +107,8 @@ public record CommandSpec(
   }
 
   /**
-   * Returns whether the read cache can serve the command. Such a command only reads the keys in its
-   * arguments, and neither waits nor changes the connection's state.
+   * Returns whether the balancer can serve the command from its cache of keys. Such a command only
+   * reads the keys in its arguments, and neither waits nor changes the connection's state.
    */
   public boolean isCacheable() {
     return has(CommandFlag.READONLY)

@@ -4,7 +4,9 @@ import dev.flotilla.redis.view.KeyEvent;
 import dev.flotilla.redis.view.KeyType;
 
 /**
- * A property that is declared for a command when the command is added to the {@link CommandTable}.
+ * A property that is declared for a Redis command when the command is added to the {@link
+ * CommandTable}. Besides the records below, a trait may be a flag, an action on the connection's
+ * state, or the argument layout of a plain SET (one that need not read its key).
  */
 public sealed interface CommandTrait
     permits CommandFlag,

@@ -84,7 +84,8 @@ public final class Pops {
    */
   public static long parseTimeoutSeconds(ByteString argument) {
     String error = "ERR timeout is not a float or out of range";
-    // Validate strictly first, because the parser of score bounds is lenient.
+    // Validate strictly first, because parseBound, which is meant for sorted set score ranges, is
+    // lenient.
     Arguments.longDouble(argument, error);
     double millis = Math.ceil(Floats.parseBound(argument).orElseThrow() * 1000);
     if (millis >= 0x1p63) {

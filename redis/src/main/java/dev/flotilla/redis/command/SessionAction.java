@@ -1,8 +1,8 @@
 package dev.flotilla.redis.command;
 
 /**
- * The special handling that a connection's session gives a command, instead of or in addition to
- * running the command's handler.
+ * The special handling that a Redis connection's session (its transaction, selected database and
+ * subscriptions) gives a command, instead of or in addition to running the command's handler.
  */
 public enum SessionAction implements CommandTrait {
   /** Only runs the command's handler. */
@@ -18,7 +18,10 @@ public enum SessionAction implements CommandTrait {
   FLUSH_ALL_DATABASES,
   /** Waits for this balancer's pending subscription changes on the channel before publishing. */
   PUBLISH,
-  /** Waits until the subscriber counts of the other balancers have been read. */
+  /**
+   * Waits until the other balancers' subscriber counts have been fetched, so that the reply covers
+   * the whole cluster.
+   */
   COUNT_SUBSCRIBERS,
   /** Replies in the format of a Pub/Sub message if the connection is a RESP2 subscriber. */
   PING,

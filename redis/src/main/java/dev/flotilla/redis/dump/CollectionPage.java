@@ -37,7 +37,8 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
     if (item == null) {
       return Optional.empty();
     }
-    // The last argument generates version IDs for written pages, so a reader never calls it.
+    // The view fetches the key's B+tree pages on demand. Its last argument generates version IDs
+    // for written pages, so a reader never calls it.
     RemoteKey view =
         new RemoteKey(
             cluster,

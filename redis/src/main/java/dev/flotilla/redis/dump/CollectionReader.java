@@ -160,6 +160,10 @@ public final class CollectionReader {
     return !buffered.isEmpty();
   }
 
+  /**
+   * Returns whether the key still holds the original collection. Elements are ordered by a randomly
+   * seeded hash, so a different order reveals a recreated key.
+   */
   private boolean isSameCollection() {
     Item current = view.get(key);
     return current != null && StoredCollection.haveSameHashOrder(initialItem, current);

@@ -106,8 +106,9 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
   }
 
   /**
-   * Adds a group, a consumer or a pending entry to the stream. If a B+tree page is not loaded yet,
-   * validation is skipped and the method continues, to discover the other pages that it needs.
+   * Adds a group, a consumer or a pending entry to the stream. If a page of the stream's B+trees is
+   * not loaded yet, the caller fetches it and repeats the call. This run then skips validation and
+   * continues, to discover the other pages that it needs.
    */
   static void add(TreeStream stream, Element.GroupElement element) {
     StreamGroups groups = stream.groups();

@@ -28,13 +28,14 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the B+tree code access to one collection in the cluster, and fetches pages on demand. The
- * tree's root is the key's value, and the other pages are parts (numbered sub-records of the key).
- * A parent refers to a page by its number and its stamp, a random ID of the page's version.
+ * Gives the B+tree code access to one Redis collection in the cluster, and fetches pages on demand.
+ * The tree's root is the key's value (held in an {@link Item}), and the other pages are parts
+ * (numbered sub-records of the key). A parent refers to a page by its number and its stamp, a
+ * random ID of the page's version.
  *
- * <p>The view keeps its root as long as the pages it needs are unchanged, so that ranks remain
- * stable. When a page has changed, the view adopts the new root, and rereads all pages of the
- * current step together with that root.
+ * <p>The view keeps its root as long as the pages it needs are unchanged, so that the positions of
+ * elements remain stable. When a page has changed, the view adopts the new root, and rereads all
+ * pages of the current step (one operation on the tree) together with that root.
  */
 final class RemoteKey extends TreeView {
   private static final long CACHE_BYTES = 48 << 20;

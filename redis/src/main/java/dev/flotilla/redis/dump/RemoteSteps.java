@@ -18,10 +18,11 @@ import java.util.function.Function;
 import java.util.random.RandomGenerator;
 
 /**
- * Atomically runs a step (a function written against the {@link KeyView} of command handlers) on
- * one collection in the cluster, outside the command engine. The step may run several times,
- * because pages are fetched on demand and its write uses optimistic concurrency control. All
- * failures, including a step's {@link CommandError}, are thrown as {@link DumpException}.
+ * Atomically runs a step (a function written against the {@link KeyView} through which Redis
+ * commands access keys) on one collection in the cluster, without a Redis connection. The step may
+ * run several times, because the pages of the collection's B+tree are fetched on demand and its
+ * write uses optimistic concurrency control. All failures, including a step's {@link CommandError},
+ * are thrown as {@link DumpException}.
  */
 public final class RemoteSteps {
   private static final int MAX_ATTEMPTS = 10;

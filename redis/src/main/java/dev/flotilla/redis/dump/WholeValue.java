@@ -16,6 +16,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The complete value of a Redis key in memory, as a single command such as DUMP or RESTORE reads or
  * writes it.
+ *
+ * @param header the metadata beside the elements, such as a stream's last ID, or null if there is
+ *     none
  */
 public record WholeValue(KeyType type, List<Element> elements, @Nullable CollectionHeader header) {
   /**

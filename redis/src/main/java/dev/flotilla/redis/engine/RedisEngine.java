@@ -56,7 +56,10 @@ public final class RedisEngine {
   private final LaneContext laneContext;
   private final LaneScheduler lanes;
 
-  /** Saves work on blocking pops that are likely to find their keys empty. */
+  /**
+   * Lets a pop such as BRPOP block without reading its keys if an equivalent pop is already
+   * blocked.
+   */
   private final IdlePops idlePops;
 
   private final FieldReclaimer fieldReclaimer;
@@ -68,7 +71,8 @@ public final class RedisEngine {
    *     quorum checks)
    * @param maxValueBytes supplies the cluster's value size limit, which may increase; called from
    *     any thread
-   * @param largeJobs the limits for commands that are too large for an ordinary transaction
+   * @param largeJobs the limits for jobs (commands, MULTIs or scripts) that are too large for an
+   *     ordinary transaction
    */
   public RedisEngine(
       KvService router,

@@ -45,8 +45,8 @@ final class GeoSearch {
   }
 
   /**
-   * The CPU cost of formatting one pair of coordinates. A command's work is measured as an
-   * equivalent number of bytes processed.
+   * The CPU cost of formatting one pair of coordinates, as an equivalent number of bytes processed.
+   * Commands report such work so that expensive ones are moved to separate threads.
    */
   private static final int COORDINATES_COST = 256;
 

@@ -11,16 +11,17 @@ import java.util.List;
 
 /**
  * Finds the members of a sorted set that are located in an area, by scanning the score ranges of
- * the geohash cells that cover the area. The methods throw {@link NotReadYet} if pages of the set
- * must first be loaded, after which the command runs again.
+ * the geohash cells that cover the area. The set is a B+tree whose pages are loaded on demand. The
+ * methods throw {@link NotReadYet} if pages must first be loaded, after which the command runs
+ * again.
  */
 final class PlaceFinder {
   /** The number of members that is small enough to read in one step instead of incrementally. */
   private static final int SMALL_SCAN_SIZE = 1024;
 
   /**
-   * The CPU cost of computing one distance. A command's work is measured as an equivalent number of
-   * bytes processed.
+   * The CPU cost of computing one distance, as an equivalent number of bytes processed. Commands
+   * report such work so that expensive ones are moved to separate threads.
    */
   private static final int DISTANCE_COST = 32;
 
@@ -67,7 +68,8 @@ final class PlaceFinder {
    * does not examine them all.
    */
   List<Place> nearest(long count) {
-    // The count is capped at the number of elements that an ordinary command may return.
+    // The count is capped at the default limit on the elements that a job (a command, MULTI or
+    // script) may return.
     long maxCandidates = SMALL_SCAN_SIZE + 8 * Math.min(count, JobLimits.ORDINARY_ELEMENTS);
     if (size(rankRanges(area)) <= maxCandidates) {
       return all();

@@ -167,7 +167,8 @@ final class FieldWrites {
 
   private Reply save(Reply reply) {
     if (newDeadlines > 0) {
-      // If most stored fields are expired, remove some, so that writers cannot outpace cleanup.
+      // Expired fields stay stored until a background task removes them. If most stored fields are
+      // expired, remove some here, so that writers cannot outpace that task.
       LazyFieldExpiry.limitExpiredBacklog(hash, newDeadlines);
     }
     hash.save();

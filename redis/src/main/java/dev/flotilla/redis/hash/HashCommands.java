@@ -162,7 +162,11 @@ public final class HashCommands {
     return LazyFieldExpiry.openHash(context, arguments.get(1));
   }
 
-  /** Opens the hash for a read command whose arguments after the key are all field names. */
+  /**
+   * Opens the hash for a read command whose arguments after the key are all field names. Unlike
+   * {@link #open}, expires fields (which costs a write) only if one of the named fields is past its
+   * deadline.
+   */
   private static TreeHash openToRead(CommandContext context, List<ByteString> arguments) {
     return LazyFieldExpiry.openHashToRead(
         context, arguments.get(1), arguments.subList(2, arguments.size()));

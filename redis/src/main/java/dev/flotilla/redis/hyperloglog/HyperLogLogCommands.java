@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class HyperLogLogCommands {
   /**
-   * The CPU cost of processing all registers, however short the stored string is. A command's work
-   * is measured as an equivalent number of bytes processed.
+   * The CPU cost of processing all registers, however short the stored string is, as an equivalent
+   * number of bytes processed. Commands report such work so that expensive ones are moved to
+   * separate threads.
    */
   private static final int REGISTERS_COST = 4096;
 

@@ -28,7 +28,8 @@ import java.util.List;
 
 /**
  * Registers and implements the Redis commands that inspect, delete, rename and copy keys of any
- * type.
+ * type. The context's {@code get} returns a key's type, value and expiry, whereas {@code peek}
+ * omits the value, which may be large.
  */
 public final class GenericCommands {
   private static final Reply NONE = Reply.status("none");

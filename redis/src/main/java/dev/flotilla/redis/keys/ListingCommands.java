@@ -28,16 +28,15 @@ import java.util.List;
  */
 public final class ListingCommands {
   /**
-   * The minimum COUNT of SCAN. Each call costs a write to store its cursor, so the minimum is
-   * higher than Redis's default of ten.
+   * The minimum COUNT of SCAN. The position behind each numeric cursor is stored in the cluster,
+   * which costs a write per call, so the minimum is higher than Redis's default of ten.
    */
   private static final int MIN_SCAN_COUNT = 100;
 
   /**
-   * The minimum COUNT of SCAN in a script. A script that needs an unread page of results is at
-   * first rerun from its start once the page is fetched, which makes small pages expensive. Pages
-   * cannot be much larger, because scripts pass them to {@code unpack}, which Redis limits to about
-   * 8,000 values.
+   * The minimum COUNT of SCAN in a script. A script is usually rerun from its start for each page
+   * of results that has to be fetched, which makes small pages expensive. Pages cannot be much
+   * larger, because scripts pass them to {@code unpack}, which Redis limits to about 8,000 values.
    */
   private static final int MIN_SCAN_COUNT_IN_SCRIPT = 1000;
 
@@ -146,8 +145,8 @@ public final class ListingCommands {
   }
 
   /**
-   * Implements FLUSHDB and FLUSHALL inside a MULTI or a script. Elsewhere the session handles these
-   * commands, and deletes any number of keys in batches.
+   * Implements FLUSHDB and FLUSHALL inside a MULTI or a script. Elsewhere the connection's handler
+   * runs the registered {@code SessionAction} instead, which deletes any number of keys in batches.
    */
   private static Reply flush(boolean all, CommandContext context, List<ByteString> arguments) {
     context.checkMassDeletionAllowed(all ? "flushall" : "flushdb");

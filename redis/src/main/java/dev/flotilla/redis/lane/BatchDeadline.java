@@ -12,12 +12,16 @@ import java.util.random.RandomGenerator;
  * batch spends its time waiting for.
  */
 final class BatchDeadline {
-  /** The minimum timeout of a read, and of each sub-batch of a batch that is split. */
+  /**
+   * The minimum timeout of a read, and of a sub-batch (some of a batch's commands, which are split
+   * off to be retried separately).
+   */
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * The batch age up to which lock contention extends the deadline. Few client libraries retry
-   * after TRYAGAIN, so a batch must outlast the locks left by a crashed balancer.
+   * The batch age up to which waiting for other transactions' locks extends the deadline. At the
+   * deadline, commands fail with TRYAGAIN, which few client libraries retry, so a batch must
+   * outlast the locks left by a crashed balancer.
    */
   private static final long MAX_CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
 

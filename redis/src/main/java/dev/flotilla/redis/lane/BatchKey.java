@@ -9,9 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one key in an optimistically executed batch of jobs (Redis commands or MULTI
- * blocks): what was read from the cluster, and what the current run of the batch has written. A key
- * may have parts, which are numbered sub-records such as the pages of a collection's B+tree. A
- * large job is one that exceeds the limits of an ordinary transaction, and locks its keys instead.
+ * blocks): what was read from the cluster, and what the current run has written. A run is one
+ * execution of the jobs, which is repeated if they need data that has not been read yet. A key may
+ * have parts, which are numbered sub-records such as the pages of a collection's B+tree. A large
+ * job is one that exceeds the limits of an ordinary transaction, and locks its keys instead of
+ * validating them at commit.
  */
 final class BatchKey {
   /**
@@ -47,7 +49,10 @@ final class BatchKey {
 
   final ByteString name;
 
-  /** The 1-based number of the request that read the key, or 0 if the key has not been read. */
+  /**
+   * Which of the batch's read requests fetched the key, counted from 1, or 0 if the key has not
+   * been read.
+   */
   int requestNumber;
 
   /** The stored item, or null if absent. Its value is empty if the read omitted it. */
@@ -62,11 +67,15 @@ final class BatchKey {
   /** The revision of the last change to the key's value or expiry, or 0 if the key is absent. */
   long changeRevision;
 
-  /** The clock of the key's Raft group, as first reported by a read, or 0 if unknown. */
+  /**
+   * The time by which the key's Raft group expires data, as first reported by a read, or 0 if
+   * unknown.
+   */
   long clockMillis;
 
   /**
-   * An estimate of the group's clock for a speculative read. The estimate errs on the late side.
+   * An estimate of {@link #clockMillis} for a record that came from a cache. The estimate errs on
+   * the late side.
    */
   long estimatedMillis;
 
@@ -77,8 +86,8 @@ final class BatchKey {
   long committedRevision;
 
   /**
-   * Whether the record came from a speculative (possibly stale) read, which the commit must
-   * validate if the record is used.
+   * Whether the record came from a possibly stale cache, so that the commit must validate it if it
+   * is used.
    */
   boolean speculative;
 
@@ -98,13 +107,22 @@ final class BatchKey {
   /** Whether the commit must validate that the key is unchanged. */
   boolean needsValidation;
 
-  /** Whether a client's command has read the key's stored state. */
+  /**
+   * Whether a client's command has read the key's stored state. A read-only batch needs no
+   * validation if all such keys come from one snapshot.
+   */
   boolean observed;
 
-  /** Whether a client with CLIENT TRACKING enabled has read a version that this run wrote. */
+  /**
+   * Whether a client with CLIENT TRACKING enabled has read a version that this run wrote, so that
+   * the commit must obtain that version's revision.
+   */
   boolean trackedAfterWrite;
 
-  /** Whether a job has written the key without recording the keyspace events of that write. */
+  /**
+   * Whether a job has written the key without tracing, that is, without recording which Redis
+   * keyspace notifications the write causes.
+   */
   boolean hasUntracedWrite;
 
   /** The number of jobs that have accessed the key. */

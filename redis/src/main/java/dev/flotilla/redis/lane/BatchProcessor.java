@@ -77,8 +77,8 @@ final class BatchProcessor {
   private boolean needsSnapshot;
 
   /**
-   * The full storage quotas that the last run was checked against, by key prefix. All further
-   * attempts also treat them as full.
+   * The storage quotas (size limits on key prefixes) that the last run treated as used up, by
+   * prefix. All further attempts do so too.
    */
   private Map<ByteString, QuotaState> fullQuotas = Map.of();
 
@@ -113,7 +113,10 @@ final class BatchProcessor {
     runGuarded(this::attempt);
   }
 
-  /** Starts as if the first attempt had ended with this failure. */
+  /**
+   * Starts as if the first attempt had ended with this failure, for a command that was first sent
+   * outside a batch.
+   */
   void resume(Failed failure) {
     runGuarded(() -> onFailure(failure));
   }
@@ -375,7 +378,8 @@ final class BatchProcessor {
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         batch.reservations.onCommitted(plan.ops());
-        // Later batches may have overtaken a commit that was in doubt.
+        // While a commit is in doubt (timed out with an unknown outcome), later batches may change
+        // its keys.
         plan.onCommitted(context, committed.results(), !batch.wasInDoubt());
       }
       succeed(run);
@@ -386,8 +390,8 @@ final class BatchProcessor {
     if (batch.wasInDoubt() && !committing) {
       failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
     } else if (fullQuota != null && fullQuotas.get(fullQuota) != QuotaState.OVERFULL) {
-      // The next run checks each job against this quota, and strictly ("overfull") if the quota has
-      // rejected a commit that was already checked.
+      // The next run checks each job against this quota. If this run already did, the quota becomes
+      // OVERFULL, which makes the check stricter.
       fullQuotas = context.fullQuotas.recordRejection(fullQuota, fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.KeyReserved) {
@@ -405,6 +409,7 @@ final class BatchProcessor {
 
   // ---- retrying ----
 
+  /** Backs off in favor of another batch that has reserved the keys or is about to write them. */
   private void yieldTo(RetryCause cause) {
     context.events.batchYielded();
     batch.lane().recordConflict(context.nanoTime());
@@ -456,6 +461,7 @@ final class BatchProcessor {
       }
     } else if (!replaceWith(batch.splitBy(connection -> connection))) {
       context.events.batchSplit();
+      // Run each job alone, so that only the one that caused the rejection fails.
       batch.jobs().forEach(job -> job.isolated = true);
       attemptFirstJobs(1);
     }
@@ -483,6 +489,7 @@ final class BatchProcessor {
         return;
       }
     }
+    // If the batch is stuck on one Raft group, split off the connections that do not need it.
     if (replaceWith(batch.splitIfStalled())) {
       return;
     }
@@ -522,6 +529,10 @@ final class BatchProcessor {
         cause == RetryCause.GROUP_DOWN ? CommandOutcome.GROUP_DOWN : CommandOutcome.REFUSED);
   }
 
+  /**
+   * Ends the batch. ANSWERED is a final reply, REJECTED a permanent failure, and REFUSED a
+   * transient one that the client may retry.
+   */
   private void replyToAll(Reply reply, CommandOutcome outcome) {
     batch.jobs().forEach(job -> job.setReply(reply, outcome));
     finish();

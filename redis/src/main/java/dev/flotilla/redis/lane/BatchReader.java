@@ -41,8 +41,8 @@ final class BatchReader {
   private static final long NANOS_PER_BLOCKING_READ = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
-   * The age up to which a batch yields to a pending writer. The time is short because the two may
-   * turn out not to conflict.
+   * The age up to which a batch yields to a pending writer (another batch that is about to write
+   * its keys). The time is short because the two may turn out not to conflict.
    */
   private static final long MAX_YIELD_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
@@ -120,6 +120,7 @@ final class BatchReader {
     this.reads = new ReadSet(context.pageCache);
     this.orderedReads = hasOrderedReads(batch.jobs());
     this.wantsSnapshot = snapshot || orderedReads;
+    // Skip the read cache if a job has already tried it in vain.
     this.usesCache = !batch.anyJob(job -> job.missedCache);
     batch.jobs().forEach(this::prefetchDeclaredKeys);
   }
@@ -213,8 +214,8 @@ final class BatchReader {
   }
 
   /**
-   * A lookup in the read cache. Validating the cache is cheaper than reading from the leader, and
-   * does not wait for an fsync.
+   * A lookup in the balancer's read cache, which confirms with the Raft groups that its entries are
+   * current. That is cheaper than reading from the leader, and does not wait for an fsync.
    */
   private final class CacheLookup extends Lookup {
     private final List<BatchKey> keys;

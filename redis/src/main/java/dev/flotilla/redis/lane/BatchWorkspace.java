@@ -33,8 +33,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class BatchWorkspace {
   /**
-   * The number of internal keys that do not count against the key limit, so that storing a script
-   * does not reduce the keys available to it.
+   * The number of internal keys (such as stored scripts) that do not count against a transaction's
+   * limit on keys, so that storing a script does not reduce the keys available to it.
    */
   private static final int EXEMPT_INTERNAL_KEYS = 8;
 
@@ -46,6 +46,7 @@ final class BatchWorkspace {
   final @Nullable LockingReader lockingReader;
   final @Nullable LargeJobMemory largeJobMemory;
 
+  /** Decides whether the run's writes are allowed on a nearly full disk. */
   final FullDiskPolicy diskPolicy = new FullDiskPolicy();
 
   /** Generates the random version IDs of the pages that the run writes. */
@@ -93,7 +94,10 @@ final class BatchWorkspace {
 
   private final boolean waitsForKeys;
 
-  /** Whether the running command has missed a page, a key listing or the clock. */
+  /**
+   * Whether the running command has missed a page, a key listing (as for SCAN) or the current time,
+   * which also comes from a read.
+   */
   private boolean missedPage;
 
   private boolean missedKey;
@@ -201,6 +205,7 @@ final class BatchWorkspace {
     boolean needsCheck =
         sawUncommitted
             || (!linearizedAtCommit.isEmpty() && linearizedAtCommit.contains(connection));
+    // "Ordered reads" are plain reads of different keys that one connection has pipelined.
     boolean needsSnapshot = (reader != null && reader.orderedReads) || plainReadKeys.size() > 1;
     for (BatchKey key : plainReadKeys) {
       needsCheck |= needsSnapshot && !reads.isFromSnapshot(key);
@@ -248,9 +253,9 @@ final class BatchWorkspace {
   }
 
   /**
-   * Returns whether a large script that missed a key may continue with a predicted reply, to
-   * discover further keys. Prediction stops when memory is low, because mispredicted keys must not
-   * exhaust the job's memory.
+   * Returns whether a script in a large job may continue with a guessed reply to a command that
+   * missed a key, so that one discarded run discovers many keys to load. Guessing stops when memory
+   * is low, because needlessly loaded keys must not exhaust the job's memory.
    */
   boolean mayPredict() {
     return missedKey && largeJobMemory != null && !largeJobMemory.isNearlyFull();
@@ -349,8 +354,8 @@ final class BatchWorkspace {
   }
 
   /**
-   * Returns the Raft groups' clock in milliseconds, as reported by the reads. Discards the run if
-   * no read has reported it yet.
+   * Returns the time by which the Raft groups expire keys, in milliseconds, as reported with read
+   * responses. Discards the run if no read has reported it yet.
    */
   long now() {
     if (reads.clockMillis() != 0) {

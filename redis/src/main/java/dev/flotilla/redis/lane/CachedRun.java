@@ -40,18 +40,21 @@ public final class CachedRun {
     }
     reads.accept(keys, lookup, true);
     BatchWorkspace workspace = new BatchWorkspace(context, reads, null, jobs, random.nextLong());
+    // The tier is the kind of thread that the commands need.
     if (workspace.tier != ExecutionTier.EVENT_LOOP) {
       return null;
     }
     LaneRun run = new LaneRun(workspace, jobs, QuotaChecker.NONE);
     run.run();
-    // A run is discarded if it needed data that the lookup did not provide.
+    // A run stops if it meets a changed page or exceeds a limit, and is discarded if it needed data
+    // that the lookup did not provide.
     if (run.jobsRun < jobs.size() || run.hasStopped() || workspace.isDiscarded()) {
       return null;
     }
     List<Reply> replies = new ArrayList<>(jobs.size());
     for (Job job : jobs) {
-      // Only the regular path validates reads, and reports denied or audited key accesses.
+      // Only the lanes can validate a reply with a commit, report a denied access, or audit keys
+      // that the command's arguments do not name.
       if (!job.result.independentOfCommit
           || job.result.deniedAccess != null
           || !job.result.undeclaredAccesses.isEmpty()) {

@@ -110,6 +110,7 @@ final class CommitPlan {
   }
 
   private static int primaryPriority(BatchKey key, Command op) {
+    // Prefer the key that the most jobs (commands or MULTI blocks) use, and then a written one.
     return 2 * key.accessingJobs + (op.hasCheck() ? 0 : 1);
   }
 
@@ -162,6 +163,7 @@ final class CommitPlan {
     int seen = 0;
     boolean snapshot = true;
     for (BatchKey key : reads.keys()) {
+      // A key is observed if a command has read its stored state.
       if (key.observed) {
         seen++;
         snapshot &= reads.isFromSnapshot(key);
@@ -181,10 +183,12 @@ final class CommitPlan {
     for (int i = 0; i < ops.size(); i++) {
       Command op = ops.get(i);
       BatchKey key = reads.key(CommandOperation.of(op).key(op));
-      // The revision is valid even if the key is still locked: the next commit awaits the unlock.
+      // The revision is valid even if this transaction has not released its lock on the key yet,
+      // because the next commit waits for that.
       long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
       key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
-      // Cache the new record for later batches' speculative reads only if it is known exactly.
+      // Later batches may run speculatively on the new record instead of reading it, but only if it
+      // is known exactly.
       if (!isLatest
           || !key.needsValidation
           || key.lacksValue()
@@ -216,8 +220,8 @@ final class CommitPlan {
   }
 
   /**
-   * Returns whether the plan writes, but edits no page, touches no internal key, and is not exempt
-   * from the full-disk check.
+   * Returns whether the plan writes, but edits no page, touches no key outside the Redis databases
+   * (such as a stored script), and is not exempt from the full-disk check.
    */
   boolean writesOnlyWholeUserKeys() {
     return writes
@@ -252,8 +256,8 @@ final class CommitPlan {
   }
 
   /**
-   * Returns the operation for a key without its page edits. Large transactions use this form,
-   * because they stage their pages separately.
+   * Returns the operation for a key without its page edits. Transactions too large for one request
+   * use this form, because they send their pages separately.
    */
   static Command operationWithoutEdits(BatchKey key, @Nullable ByteString note) {
     return withNote(Objects.requireNonNull(operation(key, false)), note);
@@ -276,8 +280,8 @@ final class CommitPlan {
       Delete.Builder delete = Delete.newBuilder().setKey(key.name);
       return op.setDelete(condition == null ? delete : delete.setCondition(condition)).build();
     }
-    // The response to a Touch (an expiry-only update) lacks the change revision, which client
-    // tracking needs.
+    // The response to a Touch (an expiry-only update) lacks the key's new revision, which is needed
+    // if a client with CLIENT TRACKING has read the key after this write.
     if (!version.valueChanged() && (!key.trackedAfterWrite || key.lacksValue())) {
       Touch.Builder touch =
           Touch.newBuilder().setKey(key.name).setExpiresAtMillis(item.expiresAtMillis());

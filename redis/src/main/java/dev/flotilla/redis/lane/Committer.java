@@ -37,6 +37,9 @@ final class Committer {
   /**
    * The properties that batches must have in common to share a transaction. An unavailable Raft
    * group then delays only its own writers, and no batch waits beyond its timeout.
+   *
+   * @param awaitsOutcome whether the batch keeps waiting for a commit with an unknown outcome
+   *     instead of timing out, as MULTI blocks and blocking pops do
    */
   private record SharingKey(BitSet groups, boolean awaitsOutcome) {}
 
@@ -100,6 +103,7 @@ final class Committer {
   }
 
   private boolean maySharePlan(CommitPlan plan) {
+    // "Whole user keys" excludes edits of a collection's pages, and internal keys such as scripts.
     return plan.ops().size() <= SharedCommit.MAX_OPS / 2
         && plan.writesOnlyWholeUserKeys()
         && !(plan.validates() && context.nanoTime() - sharingSuspendedUntilNanos < 0);

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The view that a job (a Redis command or MULTI block) has of the keys under one prefix: a Redis
- * database, or the internal keys. Reads come from the batch's workspace and writes are buffered
- * there. Reading data that is not loaded requests it and discards the current run, which is
- * repeated later.
+ * database, or the internal keys, such as stored scripts. Jobs run optimistically in batches, whose
+ * workspace holds the loaded records and buffers the writes. Reading data that is not loaded (a
+ * miss) requests it and discards the current run of the batch, which is repeated later.
  *
  * <p>A part is a numbered sub-record of a key, such as a page of a collection's B+tree, and a stamp
  * is the random ID of one version of a page.
@@ -51,7 +51,8 @@ class DatabaseView implements KeyView {
     }
     BatchKey opened = access == null ? workspace.useInternal(name) : workspace.use(name);
     if (access == null && write) {
-      // Validate the key at commit, because two balancers may change the same list of scripts.
+      // Validate an internal key at commit, because two balancers may update it concurrently. The
+      // disk policy decides which writes a full disk allows.
       opened.needsValidation |= opened.isRead();
       workspace.diskPolicy.recordInternalWrite();
     }
@@ -262,6 +263,10 @@ class DatabaseView implements KeyView {
     }
   }
 
+  /**
+   * Copies a collection without reading its parts until the commit. Returns false unless the job is
+   * large, in which case it has a locking reader.
+   */
   @Override
   public boolean copyLazily(ByteString key, Item item, KeyView target, ByteString targetKey) {
     if (workspace.lockingReader == null || !(target instanceof DatabaseView view)) {

@@ -30,10 +30,10 @@ import org.jspecify.annotations.Nullable;
  * event loop straight to the router. Each event loop has its own instance, which is confined to
  * that loop.
  *
- * <p>A SET whose key is in use instead becomes a job in a lane (a queue of commands that share keys
- * and run as one batch), so that it cannot starve a batch that has read the key, and the SETs of a
- * hot key are coalesced into one write. The lanes run on one designated event loop, the engine
- * loop.
+ * <p>A SET whose key another command is using instead becomes a job in a lane (a queue of commands
+ * that share keys and run as one batch), so that it cannot starve a batch that has read the key,
+ * and the SETs of a hot key are coalesced into one write. The lanes run on one designated event
+ * loop, the engine loop, which a {@link LoopLink} connects with this one.
  */
 public final class DirectSets {
   private record PendingSet(
@@ -125,11 +125,11 @@ public final class DirectSets {
     }
 
     /**
-     * Invalidates the cached key and wakes the clients that are blocked on it. Runs on the engine
-     * loop.
+     * Drops the key from the cache that batches read speculatively, and wakes the clients that are
+     * blocked on it. Runs on the engine loop.
      */
     private void notifyKeyWritten(ByteString key) {
-      // In the metrics, this SET is a batch of one command whose handler never ran.
+      // The metrics count this SET as a batch of 1 command with 0 optimistic executions.
       context.events.batchEnded(1, 0);
       context.speculativeReads.forget(key);
       context.blockedClients.changed(key, KeyType.STRING);

@@ -201,7 +201,7 @@ public final class FieldReclaimer {
 
     /**
      * Starts a job for each key of the page. The poller waits at most one second for the jobs,
-     * because a large transaction may lock a key for minutes.
+     * because a long-running transaction may lock a key for minutes.
      */
     private void reclaimAll(DueKeyPage page, long startNanos) {
       List<ByteString> keys =

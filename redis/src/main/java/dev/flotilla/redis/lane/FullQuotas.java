@@ -13,10 +13,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the storage quotas, by key prefix, for which a Raft group has recently rejected a
- * commit of this balancer. A group cannot distinguish the commands of a batch, so it rejects every
- * commit that may add bytes. For the next second the balancer checks each command against the quota
- * itself, and after that it probes the quota by sending an unchecked commit. A quota that rejects
- * even a checked commit is <i>overfull</i>.
+ * commit of this balancer. A commit holds the writes of several Redis commands, which the group
+ * cannot distinguish, so under a full quota it rejects every commit that may add bytes. For the
+ * next second the balancer checks each command against the quota itself and flags its commits as
+ * checked. After that it probes the quota by sending an unchecked commit. A quota that rejects even
+ * a checked commit is <i>overfull</i>.
  */
 final class FullQuotas {
   private static final long REJECTION_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);

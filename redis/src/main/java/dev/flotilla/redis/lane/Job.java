@@ -34,7 +34,9 @@ public final class Job {
   private static final int ARGUMENT_OVERHEAD_BYTES = 48;
   private static final int COMMAND_OVERHEAD_BYTES = 96;
 
+  /** The state of the connection that sent the job. */
   final JobSource source;
+
   final List<Invocation> commands;
   final int database;
 
@@ -53,12 +55,15 @@ public final class Job {
   private final boolean mayWrite;
   private final Consumer<JobResult> onResult;
 
-  /** The lane assignments of {@link #keys}, while the job is in a lane. */
+  /**
+   * The entries that bind each of the {@link #keys} to the job's lane, while the job is in a lane.
+   */
   List<Lane.Assignment> assignments = List.of();
 
   /**
-   * The keys that have been blocked continuously by stalled (slow) batches since the lane first
-   * deferred this job.
+   * The job's keys that slow earlier jobs have blocked ever since the lane first skipped this job
+   * for a blocked key, or null before that. Once the list is empty, later jobs on this job's keys
+   * may no longer overtake it, which prevents starvation.
    */
   @Nullable List<Lane.Assignment> initialBlockers;
 
@@ -74,19 +79,26 @@ public final class Job {
   /** The result of the latest run. */
   JobResult result;
 
-  /** Whether the job must stay queued, because something outside the lanes has to finish first. */
+  /**
+   * Whether the job is a Pub/Sub command that must stay queued until pending subscription changes
+   * or subscriber counts are complete.
+   */
   boolean awaitsPrerequisite;
 
   /** Whether the job runs alone, because a Raft group has rejected a batch that contained it. */
   boolean isolated;
 
   /**
-   * Whether the job's scripts run without being stored for EVALSHA, because of a full disk or too
-   * many keys.
+   * Whether the job's scripts run without being stored for EVALSHA, because the disk is full or the
+   * transaction would have too many keys.
    */
   boolean skipsScriptStorage;
 
   boolean missedCache;
+
+  /**
+   * Whether the job repeats a blocking command, such as BLPOP, that has already waited for data.
+   */
   boolean hasBlocked;
 
   /**
@@ -149,9 +161,10 @@ public final class Job {
   }
 
   /**
-   * Records the job's position in its pipeline, so that the lanes refuse this job if they have
-   * refused an earlier one of that pipeline. The session would learn of the refusal too late. Both
-   * arguments are 1-based sequence numbers of the connection's commands.
+   * Records the job's position in its pipeline. Once a command is refused (fails in a way that
+   * makes the client resend it), the rest of its pipeline must not run. The lanes enforce this,
+   * because the connection would learn of the refusal too late. Both arguments are 1-based sequence
+   * numbers of the connection's commands.
    */
   public Job inPipeline(long firstCommand, long ownCommand) {
     pipelineStart = firstCommand;
@@ -165,7 +178,10 @@ public final class Job {
     return this;
   }
 
-  /** Records that the job has just missed the read cache, so that its batch skips the lookup. */
+  /**
+   * Records that the job has just missed the balancer's read cache, so that its batch skips the
+   * lookup.
+   */
   public Job afterCacheMiss() {
     missedCache = true;
     return this;
@@ -244,8 +260,8 @@ public final class Job {
   }
 
   /**
-   * Writes the latest run's flushes and accesses to undeclared keys to the audit log. If logging
-   * fails, the job is cancelled.
+   * Writes the latest run's mass deletions (such as FLUSHDB) and accesses to undeclared keys to the
+   * audit log. If logging fails, the job is cancelled.
    */
   void audit() {
     auditUndeclaredKeys();
@@ -292,7 +308,9 @@ public final class Job {
   }
 
   /**
-   * Reports the limit that the final run exceeded, if any. Quota rejections are counted separately.
+   * Reports the limit that aborted the whole final run ({@code exceededLimit}), or else one that
+   * failed only a single command ({@code exceededByCommand}). Storage quota rejections (OOM errors)
+   * are counted separately.
    */
   void reportLimit(EngineEvents events) {
     LimitExceeded exceeded =

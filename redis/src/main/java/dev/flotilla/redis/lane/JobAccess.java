@@ -72,6 +72,7 @@ final class JobAccess {
     } finally {
       permissions = callerPermissions;
     }
+    // Expiry frees space, which counts towards allowing the commit on a full disk.
     workspace.diskPolicy.recordFieldExpiry();
     trace.recordFieldExpiry(key);
   }
@@ -111,7 +112,8 @@ final class JobAccess {
   }
 
   /**
-   * Counts processed bytes, and aborts the run if the job must restart on a thread for longer work.
+   * Counts processed bytes. If they exceed the limit of the job's tier (the kind of thread it runs
+   * on), aborts the run, so that the job restarts on a thread for longer work.
    */
   void countBytes(long bytes) {
     bytesTouched += bytes;

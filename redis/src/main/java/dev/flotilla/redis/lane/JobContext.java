@@ -39,10 +39,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the commands of one job (a Redis command or MULTI block), and serves their handlers as the
- * command context and the view of the selected database. Writes are buffered in the batch's
- * workspace. A run that needs data which is not loaded is discarded, and repeated once the data has
- * been read. Commands are checked against the feature level, the cluster-wide version that enables
- * new formats.
+ * command context and the view of the selected database. Jobs run in batches, whose workspace holds
+ * the loaded keys and buffers the writes. A run that misses (needs data which is not loaded) is
+ * discarded, and repeated once the data has been read. Commands are checked against the feature
+ * level, the cluster-wide version that enables new formats.
  */
 final class JobContext extends DatabaseView implements CommandContext {
   private static final Reply NOT_READ = Reply.error("ERR not read yet");
@@ -123,12 +123,17 @@ final class JobContext extends DatabaseView implements CommandContext {
     if (nanos > workspace.tier.maxNanos) {
       throw NeedsMoreTime.INSTANCE;
     }
+    // A large job gives up its locks if it computes for too long.
     if (workspace.largeJobMemory != null && nanos > LargeAttempt.MAX_IDLE_NANOS) {
       throw BatchWorkspace.timeLimitExceeded();
     }
     return nanos;
   }
 
+  /**
+   * Returns whether a watched key has a buffered write ({@code version}), or its stored value or
+   * TTL has changed since WATCH.
+   */
   private boolean hasChanged(Map<ByteString, Long> watched) {
     List<BatchKey> keys = new ArrayList<>(watched.size());
     for (Map.Entry<ByteString, Long> entry : watched.entrySet()) {
@@ -159,6 +164,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       return Reply.error("ERR the command '" + spec.name() + "' cannot be used here");
     }
     access.countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
+    // Track whether the batch frees space, and may therefore commit on a full disk.
     workspace.diskPolicy.recordCommand(spec, inScript);
     WriteBuffer.Savepoint start = workspace.writes.savepoint();
     boolean waits = workspace.beginCommand() && !spec.has(CommandFlag.RUNS_SCRIPT);
@@ -191,6 +197,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     } catch (CommandError e) {
       workspace.writes.rollBack(start);
       resetCommandTrace();
+      // Remember the first limit that failed a command without aborting the job.
       if (result.exceededByCommand == null) {
         result.exceededByCommand = e.exceeded();
       }
@@ -448,6 +455,10 @@ final class JobContext extends DatabaseView implements CommandContext {
     return onTimeout;
   }
 
+  /**
+   * Publishes a message by writing it to the replicated message log. Channel permissions are
+   * checked on a key that represents the channel.
+   */
   @Override
   public long publish(ByteString channel, ByteString message, boolean isSharded) {
     ByteString key = MessageLog.permissionKey(channel);
@@ -475,6 +486,9 @@ final class JobContext extends DatabaseView implements CommandContext {
     return access.permissions.mayRead(MessageLog.permissionKey(channel));
   }
 
+  /**
+   * Returns an estimate of {@link #now}, whose exact value may require a read from a Raft group.
+   */
   @Override
   public long approximateNow() {
     return workspace.reads.approximateClockMillis() != 0
@@ -482,6 +496,7 @@ final class JobContext extends DatabaseView implements CommandContext {
         : now();
   }
 
+  /** Returns the replicated time by which the key's Raft group expires keys and hash fields. */
   @Override
   public long clockOf(ByteString key) {
     return workspace.clockOf(workspace.use(prefix.concat(key)));

@@ -32,13 +32,16 @@ public final class JobResult {
   CommandOutcome outcome = CommandOutcome.ANSWERED;
   int database;
 
-  /** Whether the reply is valid even if the transaction of the job's batch fails. */
+  /**
+   * Whether the reply is valid even if the transaction that commits this job, together with others,
+   * fails.
+   */
   boolean independentOfCommit;
 
   /** The accesses to keys that the command did not declare, if the audit log requires them. */
   Set<Access> undeclaredAccesses = Set.of();
 
-  /** The audit log descriptions of this run's flushes. */
+  /** The audit log descriptions of this run's mass deletions, such as FLUSHDB. */
   Set<String> massDeletions = Set.of();
 
   /** A limit that made one command fail without aborting the job, or null. */
@@ -49,7 +52,10 @@ public final class JobResult {
   Map<ByteString, Long> keysRead = Map.of();
   Map<ByteString, Long> keysChanged = Map.of();
   Map<ByteString, Long> scriptReads = Map.of();
+
+  /** A limit that aborted the whole job, or null. */
   @Nullable LimitExceeded exceededLimit;
+
   @Nullable Access deniedAccess;
   @Nullable Blocked blocked;
   @Nullable PhaseTimer timer;
@@ -98,8 +104,9 @@ public final class JobResult {
   }
 
   /**
-   * Returns whether the job was a read-only trial run of a blocking command that tried to write or
-   * missed the cache. The reply is then invalid, and the command must run again as a regular job.
+   * Returns whether the job was a read-only trial run, which checks whether a command such as BLPOP
+   * would block, and tried to write or missed the balancer's read cache. The reply is then invalid,
+   * and the command must run again as a regular job.
    */
   public boolean needsRegularRun() {
     return needsRegularRun;

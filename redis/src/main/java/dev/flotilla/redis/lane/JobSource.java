@@ -12,8 +12,8 @@ public final class JobSource {
   final Lane.Assignment assignment = new Lane.Assignment(ByteString.EMPTY);
 
   /**
-   * The sequence number of the first refused command in the most recent pipeline that had a
-   * refusal.
+   * The sequence number of the command that most recently ended a pipeline, by failing in a way
+   * that makes the client resend it. The later commands of that pipeline must not run.
    */
   volatile long refusedCommand;
 
@@ -36,8 +36,8 @@ public final class JobSource {
   boolean reclaimsExpiredFields;
 
   /**
-   * The number of bytes that the connection's commands already use of the balancer's memory budget
-   * for large commands.
+   * The bytes that the connection's received commands have reserved in a balancer-wide memory
+   * budget for oversized commands.
    */
   public volatile long largeInputBytes;
 

@@ -23,6 +23,10 @@ import org.jspecify.annotations.Nullable;
  * derives their keyspace events. The events reach a key's watchers as a <i>note</i> attached to the
  * committed write. A trace is kept only if the connection uses CLIENT TRACKING, the job expires
  * hash fields, or keyspace notifications are enabled.
+ *
+ * <p>Jobs commit together in batches. A key's {@code version} is the batch's latest uncommitted
+ * write to it. Its {@code changeRevision} is the revision of its last change before the commit, and
+ * {@code committedRevision} the one after the commit, or 0 if unknown.
  */
 final class JobTrace {
 
@@ -97,6 +101,7 @@ final class JobTrace {
       capturePriorState(key);
     } else if (onlyReads) {
       read.putIfAbsent(key, Optional.ofNullable(key.version));
+      // Record whether a tracking client has read an uncommitted write of this batch.
       key.trackedAfterWrite |= key.version != null && job.source.tracksKeys;
     }
   }

@@ -164,7 +164,8 @@ final class Lane {
         keys += batchToken.equals(key.countedFor) ? 0 : 1;
         key.countedFor = batchToken;
       }
-      // A batch of probes (read-only trial runs of blocking commands) must fit one cache lookup.
+      // A batch of probes (read-only trial runs of blocking commands) must fit one lookup in the
+      // balancer's read cache.
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
       boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= maxKeys && !job.runsAlone();
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
@@ -175,7 +176,10 @@ final class Lane {
     return jobs;
   }
 
-  /** Returns the connection or key that the job must wait for, or null if the job can run. */
+  /**
+   * Returns the connection or key that the job must wait for, or null if the job can run. A
+   * prerequisite is a pending subscription change or subscriber count that a Pub/Sub command needs.
+   */
   private @Nullable Assignment blockerOf(Job job) {
     Assignment connection = job.source.assignment;
     if (job.awaitsPrerequisite || connection.stalledJobs > 0 || barriers.containsKey(connection)) {
@@ -194,8 +198,8 @@ final class Lane {
 
   /**
    * Defers a job. Jobs of other connections may overtake it, with two exceptions: blocking commands
-   * keep their order, and a job that has to wait for a second key after the first is no longer
-   * overtaken, because it could starve.
+   * keep their order, and a job is no longer overtaken once each key that first blocked it ({@code
+   * initialBlockers}) has been free, because it could starve.
    */
   private void defer(Job job, Assignment blocker) {
     barriers = deferred.isEmpty() ? new LinkedHashMap<>() : barriers;
@@ -213,7 +217,10 @@ final class Lane {
     }
   }
 
-  /** Marks the jobs that have waited for a batch that kept failing. */
+  /**
+   * Marks the jobs that have waited for a batch that kept failing. A marked job is cancelled if its
+   * client has disconnected.
+   */
   void markJobsDelayed(boolean batchHasStalled) {
     (batchHasStalled ? deferred : queue).forEach(job -> job.delayed = true);
   }
@@ -225,8 +232,9 @@ final class Lane {
   }
 
   /**
-   * Returns whether a recent conflict makes the lane's batches reserve the keys they read, which
-   * keeps younger batches from writing those keys.
+   * Returns whether one of the lane's optimistic commits has recently conflicted with another
+   * writer. The lane's batches then reserve the keys they read, which keeps younger batches from
+   * writing those keys.
    */
   boolean reservesKeys(long nowNanos) {
     return lastConflictNanos != null && nowNanos - lastConflictNanos < RESERVE_AFTER_CONFLICT_NANOS;

@@ -34,6 +34,10 @@ final class LaneBatch implements RetryPolicy {
   private static final int IN_DOUBT = -1;
 
   final BatchDeadline deadline;
+
+  /**
+   * The advisory locks that keep younger batches from writing the keys that this batch has read.
+   */
   final KeyReservations reservations;
 
   private final LaneContext context;
@@ -58,7 +62,9 @@ final class LaneBatch implements RetryPolicy {
    */
   private @Nullable List<Lane.Assignment> blocked;
 
+  /** The value of {@link #awaitedGroup} when {@link #blocked} was computed. */
   private int blockedForGroup;
+
   private long memoryBytes;
 
   LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
@@ -164,6 +170,10 @@ final class LaneBatch implements RetryPolicy {
     finished.forEach(job -> job.complete(deadline.timer));
   }
 
+  /**
+   * If this batch keeps failing, marks the jobs that wait for it, so that they are cancelled if
+   * their clients disconnect.
+   */
   private void markDelayedIfFailing() {
     if (deadline.isFailingPersistently(context.nanoTime())) {
       lane().markJobsDelayed(blocked != null);
@@ -187,8 +197,8 @@ final class LaneBatch implements RetryPolicy {
   }
 
   /**
-   * Marks the batch as stalled immediately, and releases the memory and reservations of its
-   * optimistic attempt.
+   * Marks the batch as stalled immediately, and releases its memory and reservations. Called when
+   * its job is too large for an optimistic transaction, and will run with locks instead.
    */
   void leaveLane() {
     setMemoryUsage(0);
@@ -293,6 +303,7 @@ final class LaneBatch implements RetryPolicy {
     return waits;
   }
 
+  /** Returns the same as {@link #awaitsOutcome}, without marking the commit as in doubt. */
   boolean wantsOutcome() {
     return anyJob(Job::awaitsOutcome) && deadline.ageNanos(context.nanoTime()) < MAX_IN_DOUBT_NANOS;
   }

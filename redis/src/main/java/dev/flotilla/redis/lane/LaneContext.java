@@ -144,6 +144,8 @@ public final class LaneContext {
   void notifyKeyWritten(BatchKey key) {
     Item item = key.current();
     blockedClients.changed(key.name, item == null ? null : item.type());
+    // dueAt() is when expired hash fields must next be removed, on the clock of the key's Raft
+    // group. The estimate of that clock is 0 if unknown.
     FieldExpiry fields = item == null ? null : item.fieldExpiry();
     if (fields != null && fields.dueAt() != 0) {
       fieldExpiryListener.accept(

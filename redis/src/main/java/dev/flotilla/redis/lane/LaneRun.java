@@ -112,8 +112,8 @@ final class LaneRun {
       return limit.reply();
     }
     needsHigherTier = failure instanceof NeedsMoreTime;
-    // After a record was found to be unloaded, the commands work on a state that never existed, so
-    // failures are expected.
+    // A run that needed a record which is not loaded yet is discarded and repeated. Until it ends,
+    // its commands see a state that never existed, so failures are expected.
     if (!workspace.isDiscarded() && !workspace.hasReadFailed() && !needsHigherTier) {
       sawStalePage = failure instanceof StaleRead;
       if (!sawStalePage) {

@@ -58,7 +58,10 @@ public final class LaneScheduler {
     }
   }
 
-  /** Takes over a job whose first attempt, outside the lanes, has failed. */
+  /**
+   * Takes over a plain SET that was sent directly to its Raft group, bypassing the lanes, and has
+   * failed.
+   */
   void addFailed(Job job, Failed failure, BatchDeadline deadline) {
     newProcessor(new LaneBatch(context, lanes, lanes.assign(job), List.of(job), deadline))
         .resume(failure);

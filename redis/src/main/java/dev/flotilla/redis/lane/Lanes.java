@@ -42,6 +42,7 @@ final class Lanes {
     for (ByteString key : job.keys) {
       Lane.Assignment assignment = byKey.computeIfAbsent(key, Lane.Assignment::new);
       if (assignment.jobs++ == 0 && !job.isProbe) {
+        // Let other threads see that the key has commands in flight.
         context.keysInUse.acquire(key);
       }
       job.assignments.add(assignment);

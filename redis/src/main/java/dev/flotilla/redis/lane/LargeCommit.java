@@ -27,9 +27,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Commits a large job: a Redis command, MULTI or script that exceeds the limits of an ordinary
- * transaction and has run under two-phase locking. The writes are sent in steps. First all B+tree
- * pages are staged, then the keys are prepared, and finally one Commit request decides the
- * transaction.
+ * transaction and has run under two-phase locking. The writes are sent in steps. First the changed
+ * B+tree pages of collections are staged (stored, but not yet visible), then the keys are prepared,
+ * and finally one Commit request decides the transaction.
+ *
+ * <p>A {@link LaneRun} is the job's finished execution, in which each key has its {@code stored}
+ * state and its buffered write ({@code version}). A {@link LargeAttempt} sends the steps.
  */
 final class LargeCommit {
   private final LaneContext context;
@@ -46,8 +49,9 @@ final class LargeCommit {
   private final Deque<BatchKey> copies = new ArrayDeque<>();
 
   /**
-   * The writes that publish Pub/Sub messages to non-sharded channels. They are part of the Commit
-   * request, so that the key of the message log is never locked.
+   * The writes that publish Pub/Sub messages to non-sharded channels, by storing them under
+   * internal keys (a message log). They are part of the Commit request, so that those keys are
+   * never locked.
    */
   private final List<Command> messages = new ArrayList<>();
 
@@ -73,7 +77,8 @@ final class LargeCommit {
     if (op.hasCheck()) {
       return;
     }
-    // Changing the expiry makes the Raft group rewrite the value.
+    // Changing the expiry makes the Raft group rewrite the value, even if the job read only its
+    // size (omittedValueBytes).
     long rewrittenBytes =
         CommandOperation.of(op).changesOnlyExpiry()
             ? key.omittedValueBytes + Objects.requireNonNull(key.stored).value().size()

@@ -31,9 +31,13 @@ import org.slf4j.LoggerFactory;
 /**
  * Executes a job (a Redis command, MULTI or script) that exceeds the limits of an ordinary
  * transaction, using two-phase locking. Each round locks and reads the records known to be needed
- * and then runs the job, until a run finds no record missing. Once started, the job continues even
- * if its client disconnects, because a client that always times out first could otherwise never
- * clear its backlog.
+ * and then runs the job, until a run finds no record missing. A record is a key or a page of a
+ * collection's B+tree. Once started, the job continues even if its client disconnects, because the
+ * job of a client that always times out first could otherwise never complete.
+ *
+ * <p>The job arrives as a batch of one from a lane (a queue of jobs that share keys). A {@link
+ * LaneRun} is one execution against buffered reads and writes, and a {@link LargeAttempt} holds the
+ * locks and coordinates the commit.
  */
 final class LargeJob {
   /**
@@ -61,6 +65,8 @@ final class LargeJob {
   private final Job job;
   private final long startMillis;
   private final long startNanos;
+
+  /** The exhausted storage quotas that the job is checked against, by key prefix. */
   private Map<ByteString, QuotaState> fullQuotas = Map.of();
 
   /**
@@ -78,7 +84,8 @@ final class LargeJob {
     this.startMillis = context.wallMillis();
     this.startNanos = context.nanoTime();
     job.tier = ExecutionTier.LONG_WORKER;
-    // Storing a script would keep the shared list of scripts locked for all clients.
+    // Do not store the job's scripts for EVALSHA: that would keep the list of scripts, which all
+    // clients share, locked.
     job.skipsScriptStorage |= job.runsScript;
   }
 
@@ -100,10 +107,10 @@ final class LargeJob {
   }
 
   /**
-   * Marks each quota that the writes would far exceed as overfull (enforced strictly) for the job's
-   * next run, and returns whether any quota was newly marked. Raft groups reject writes only under
-   * a quota that is already full, so a single large job could otherwise exceed a quota many times
-   * over.
+   * Marks each quota that the writes would far exceed as overfull (rejecting growth even by a job
+   * that also removes data) for the job's next run, and returns whether any quota was newly marked.
+   * Raft groups reject writes only under a quota that is already full, so a single large job could
+   * otherwise exceed a quota many times over.
    */
   private boolean markOverfilledQuotas(LargeCommit writes) {
     Map<ByteString, QuotaState> before = fullQuotas;
@@ -221,6 +228,7 @@ final class LargeJob {
         throw new AttemptFailure(
             AttemptFailure.Kind.ABORTED, "it publishes, and needs another anchor");
       }
+      // Writes the job's audit log entries. A failure to do so cancels the job.
       job.audit();
       if (job.mustNotCommit()) {
         throw new AttemptFailure(AttemptFailure.Kind.REFUSED, "it was withdrawn");

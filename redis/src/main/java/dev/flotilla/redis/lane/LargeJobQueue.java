@@ -12,9 +12,10 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Runs a balancer's large jobs (Redis commands, MULTIs or scripts that exceed the limits of an
- * ordinary transaction) one at a time, because each may use half of the heap. If other connections
- * occupy much of that memory budget, a job waits briefly and then runs with what is left. If that
- * proves too little, the job waits for the full budget.
+ * ordinary transaction) one at a time, because each may use half of the heap. Large commands and
+ * replies that connections have buffered count against the same budget. If other connections occupy
+ * much of it, a job waits briefly and then runs with what is left. If that proves too little, the
+ * job waits for the full budget.
  */
 final class LargeJobQueue {
   private static final long BRIEF_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -45,7 +46,8 @@ final class LargeJobQueue {
     batch.leaveLane();
     queue.addLast(new QueuedJob(batch, batch.jobs().getFirst(), false, context.nanoTime()));
     if (isActive) {
-      // Recording a failure makes a disconnect during a long wait cancel the job.
+      // A disconnect cancels a job only if its batch has been failing for some time, so count the
+      // wait as a failure.
       batch.deadline.recordFailure();
     } else {
       runNext(context.nanoTime());
@@ -86,7 +88,8 @@ final class LargeJobQueue {
 
   private void end(QueuedJob finished) {
     context.largeJobBudget.setJobRunning(false);
-    // The pause lets the connection account for the reply before the next job takes its memory.
+    // The pause lets the connection charge the reply to the memory budget before the next job's
+    // share is computed.
     context.schedule(POLL_NANOS, () -> runNext(context.nanoTime()));
     LimitExceeded exceeded = finished.job.result.exceededLimit;
     if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && !hasAllMemory(finished.job)) {
@@ -99,7 +102,7 @@ final class LargeJobQueue {
         return;
       }
     }
-    // The metrics count a large job as a single run.
+    // The metrics count how often a batch was executed. A large job counts once.
     context.events.batchEnded(finished.batch.jobs().size(), 1);
     finished.batch.end();
   }

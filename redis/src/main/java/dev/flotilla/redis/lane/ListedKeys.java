@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists and counts the keys of one Redis database for a running job (a command or MULTI block),
- * with the uncommitted writes of the job's batch applied on top. If a listing has not been fetched
- * yet, it is requested, and the current run is discarded and repeated later.
+ * with the uncommitted writes of the job's batch (the jobs that commit together) applied on top.
+ * Jobs run against data that was fetched beforehand. If a listing is missing, it is requested, and
+ * the batch's execution is discarded and repeated later.
  */
 final class ListedKeys implements DatabaseKeys {
   private static final ByteString MATCH_ALL = ByteString.copyFromUtf8("*");
@@ -33,9 +34,7 @@ final class ListedKeys implements DatabaseKeys {
   /** The job's permission checks. */
   private final JobAccess access;
 
-  /**
-   * The reads and buffered writes of the batch, which is the group of jobs that commit together.
-   */
+  /** The reads and buffered writes of the batch. */
   private final BatchWorkspace workspace;
 
   private final int database;
@@ -106,6 +105,7 @@ final class ListedKeys implements DatabaseKeys {
     long count = listed.count();
     for (BatchKey key : writtenKeysIn(listed)) {
       workspace.requireLoaded(key);
+      // "current" includes the batch's writes, and "stored" is the state before them.
       count += (key.current() == null ? 0 : 1) - (key.stored == null ? 0 : 1);
     }
     return Math.max(0, count);

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Fills the read set of a large job (a Redis command, MULTI or script that exceeds the limits of an
  * ordinary transaction) under two-phase locking. Each key is locked before it is read, so nothing
- * that the job has read can change, and B+tree pages can be evicted and read again.
+ * that the job has read can change, and the B+tree pages of collections can be evicted and read
+ * again.
  */
 final class LockingReader {
   /**
@@ -79,7 +80,10 @@ final class LockingReader {
     return attempt.lock(unlocked.stream().map(key -> key.name).toList());
   }
 
-  /** Performs all pending reads. Stored scripts are not locked, because all clients share them. */
+  /**
+   * Performs all pending reads. Internal keys outside the Redis databases, such as stored scripts,
+   * are not locked, because all clients share them.
+   */
   CompletableFuture<?> read() {
     return lock(reads.pendingKeys().stream()
             .filter(key -> RedisKeys.ALL_DATABASES.contains(key.name)))

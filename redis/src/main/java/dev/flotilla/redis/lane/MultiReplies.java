@@ -22,7 +22,8 @@ public final class MultiReplies {
   static final String TOO_LARGE = "ERR " + LIMIT_MESSAGE;
 
   /**
-   * The error that replaces an oversized reply if the command runs after the MULTI has committed.
+   * The error that replaces an oversized reply of a command that is executed only after the MULTI's
+   * writes have committed, when the MULTI can no longer fail as a whole.
    */
   public static final Reply DROPPED = Reply.error("ERR the command has run, but " + LIMIT_MESSAGE);
 

@@ -22,10 +22,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks each job (Redis command or MULTI block) in one run of a batch against the storage quotas
- * that are full, and rejects the jobs that add data according to {@link JobGrowth}. A full quota
- * admits any job that also removes data. An <i>overfull</i> quota, which has kept growing despite
- * these checks, does not make that exception.
+ * Checks each job (Redis command or MULTI block) in one run (execution) of a batch of jobs against
+ * the storage quotas that are full, and rejects the jobs that add data according to {@link
+ * JobGrowth}. A full quota admits any job that also removes data. An <i>overfull</i> quota, which
+ * has kept growing despite these checks, does not make that exception.
  */
 final class QuotaChecker {
   static final QuotaChecker NONE = new QuotaChecker(Map.of());
@@ -97,8 +97,8 @@ final class QuotaChecker {
             growth.add(prefix, key.name, itemOf(key, before), unread, itemOf(key, key.version));
           }
         });
-    // The flows record how elements move between queue keys, which identifies the jobs that drain a
-    // queue.
+    // The "flows" record between which keys earlier jobs have moved elements. They distinguish
+    // moves that drain an application's work queue from moves in a cycle.
     ByteString rejectingQuota = growth.rejectingQuota(workspace.context.fullQuotas.flows);
     if (rejectingQuota != null) {
       rejectedJobs.merge(rejectingQuota, 1, Integer::sum);
@@ -107,8 +107,8 @@ final class QuotaChecker {
   }
 
   /**
-   * Returns the size of a stored value that the read omitted, or 0 if this version has replaced the
-   * value. Requests the key if it is needed and not loaded.
+   * Returns the size of the stored value if the key was fetched without it, or 0 if the given
+   * uncommitted version has replaced the value. Requests the key if it is needed and not loaded.
    */
   private static long unreadBytes(
       BatchWorkspace workspace, BatchKey key, BatchKey.@Nullable Version version) {

@@ -33,6 +33,9 @@ import org.jspecify.annotations.Nullable;
  * sub-records, such as the pages of a collection's B+tree). A speculative read uses a possibly
  * stale cached record, which the commit must validate. Only one thread may use a read set at a
  * time.
+ *
+ * <p>Keys expire by the clock of their Raft group, which every read reports. A key's change
+ * revision is that of the last change to its value or expiry.
  */
 final class ReadSet {
   /** The maximum total size of the values, parts and listed key names of one batch. */
@@ -199,8 +202,8 @@ final class ReadSet {
   }
 
   /**
-   * Requests the clock. Speculatively read keys are read again, because the clocks of their groups
-   * decide their expiry.
+   * Requests a read that reports a group's clock. Speculatively read keys are read again, because
+   * the clocks of their groups decide their expiry.
    */
   void requestClock() {
     if (pendingKeys.isEmpty()) {
@@ -274,8 +277,8 @@ final class ReadSet {
   }
 
   /**
-   * Returns the pending keys if a single cache lookup can serve them all, and otherwise null. Keys
-   * that are already loaded need only the clock.
+   * Returns the pending keys if a single linearizable lookup in the balancer's read cache can serve
+   * them all, and otherwise null. Keys that are already loaded need only the clock.
    */
   @Nullable List<BatchKey> cacheablePendingKeys() {
     return pendingKeys.size() <= Lookup.MAX_KEYS
@@ -377,8 +380,8 @@ final class ReadSet {
   /**
    * Stores the response to the last request. Reads that did not fit into the response stay pending.
    *
-   * @return false if a key that was read again has changed, and that key needs validation or had
-   *     its value omitted
+   * @return false if a key that was read again has changed, and that key must be unchanged at
+   *     commit or had its value omitted
    */
   boolean accept(List<CommandResult> results, boolean snapshot) {
     requests++;

@@ -106,8 +106,9 @@ final class SharedCommit implements RetryPolicy {
    */
   void sendTransaction(LaneContext context, Runnable onNotCommitted) {
     failsFast = members.size() > 1;
-    // This kind of transaction bypasses the router's queue. It runs as the owner of the first
-    // batch's key reservations, which keep younger batches from writing contended keys.
+    // An "ordered" transaction is sent without being queued in the router. A batch may reserve
+    // contended keys to keep younger batches from writing them, and the transaction uses the first
+    // batch's reservations.
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
     var _ =
         context
@@ -177,8 +178,8 @@ final class SharedCommit implements RetryPolicy {
   }
 
   /**
-   * Returns whether to keep waiting for an in-doubt commit. If one batch waits, all do, because
-   * they commit together.
+   * Returns whether to keep waiting for an in-doubt commit. If one batch wants to wait, all do,
+   * because they commit together.
    */
   @Override
   public boolean awaitsOutcome() {

@@ -23,7 +23,7 @@ final class SpeculativeReads {
 
   private final RollCalls cache;
 
-  /** The time of each key's most recent conflict, oldest first. */
+  /** The time of each key's most recent conflict with another writer, oldest first. */
   private final LinkedHashMap<ByteString, Long> conflicts = new LinkedHashMap<>();
 
   SpeculativeReads(RollCalls cache) {
@@ -59,8 +59,8 @@ final class SpeculativeReads {
   }
 
   /**
-   * Returns an estimate of the clock of the key's group that errs on the late side, or 0 if the
-   * clock is unknown.
+   * Returns an estimate of the clock by which the key's group expires keys, erring on the late
+   * side, or 0 if the clock is unknown.
    */
   long estimateClockMillis(ByteString key) {
     return cache.latestMillis(key);
@@ -68,7 +68,8 @@ final class SpeculativeReads {
 
   /**
    * Caches the state in which a commit has left the key, including whether the key may have parts
-   * (sub-records, such as B+tree pages).
+   * (sub-records, such as B+tree pages). The change revision is that of the last change to the
+   * key's value or expiry.
    */
   void remember(BatchKey key, long changeRevision) {
     Item item = key.current();

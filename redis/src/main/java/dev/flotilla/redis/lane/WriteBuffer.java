@@ -18,10 +18,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers the writes of one run of a batch in its {@link BatchKey}s, and keeps an undo log with
- * savepoints to roll back a command or a whole job (a command or MULTI block). A write changes a
- * key or one of its parts (numbered sub-records, such as B+tree pages). A large job, which exceeds
- * the limits of an ordinary transaction, is bounded by its memory budget instead.
+ * Buffers the writes of one execution of a batch (Redis jobs that commit together) in its {@link
+ * BatchKey}s (each key's stored and uncommitted state), and keeps an undo log with savepoints to
+ * roll back a command or a whole job (a command or MULTI block). A write changes a key or one of
+ * its parts (numbered sub-records, such as B+tree pages). A large job, which exceeds the limits of
+ * an ordinary transaction, is bounded by its memory budget instead of {@link #MAX_BYTES}.
  */
 final class WriteBuffer {
   /**
@@ -161,6 +162,10 @@ final class WriteBuffer {
     grow(message.channel().size() + message.text().size() + MESSAGE_OVERHEAD_BYTES);
   }
 
+  /**
+   * Returns the writes that publish the messages, by storing them in internal keys that the
+   * balancers watch.
+   */
   List<Command> messageWrites(int maxValueBytes) {
     return messages.isEmpty() ? List.of() : MessageLog.writes(messages, maxValueBytes);
   }

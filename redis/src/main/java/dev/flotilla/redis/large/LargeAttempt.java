@@ -37,8 +37,9 @@ import org.jspecify.annotations.Nullable;
  * The coordinator of one attempt of a transaction that is too large for one Raft log entry, using
  * two-phase locking and two-phase commit. Each locked key has an <i>intent</i> (a stored lock that
  * later also carries the key's write), and the attempt's intents in one slot share a numbered
- * <i>header</i>. The header in the primary slot ("anchor" is the wire name) holds the lease and the
- * commit decision.
+ * <i>header</i>. The header in the primary slot ("anchor" is the wire name) holds the commit
+ * decision and a lease, which the coordinator must keep renewing to retain its locks. A <i>step</i>
+ * is one request of bounded size.
  *
  * <p>Call {@link #begin} first and {@link #release} last, and call each method only after the
  * previous one has completed. The futures complete on the Redis engine's event loop, and fail with
@@ -397,8 +398,8 @@ public final class LargeAttempt {
             .setPart(Part.newBuilder().addAllOps(ops).setLarge(true))
             .addAllLocks(locks(true));
     // A dedicated client session deduplicates retries of the Commit, even after the nodes' lock
-    // resolver has deleted the decision record. With KEEP_OUTCOME, the session stores the status
-    // but not the results.
+    // resolver (a background task that finishes abandoned transactions) has deleted the record of
+    // the commit decision. With KEEP_OUTCOME, the session stores the status but not the results.
     Command.Builder command =
         Command.newBuilder()
             .setCommit(commit)

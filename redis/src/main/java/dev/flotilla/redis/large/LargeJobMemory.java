@@ -105,6 +105,9 @@ public final class LargeJobMemory implements JobLimits {
     scriptBytes = bytes;
   }
 
+  /**
+   * Returns the memory limit error, ignoring the message that an ordinary transaction would report.
+   */
   @Override
   public LimitExceeded exceeded(String ordinaryError) {
     return limitExceeded(maxBytes);

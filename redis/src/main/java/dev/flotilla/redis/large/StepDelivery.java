@@ -93,8 +93,8 @@ abstract class StepDelivery<T> {
   }
 
   /**
-   * Partitions the items by group and starts sending. The items are sorted by slot, so that each
-   * step updates few of the per-slot lock records.
+   * Partitions the items by group and starts sending. The items are sorted by slot, because a group
+   * keeps one lock record per transaction and slot, and each step should update few of them.
    */
   private void partitionAndSend(List<T> items) {
     Map<Integer, List<T>> bySlot = new TreeMap<>();

@@ -25,7 +25,9 @@ import java.util.List;
 
 /**
  * Registers the Redis list commands, and implements those that push elements or access them by
- * index.
+ * index. Each registration gives the syntax, Redis's arity, the key's position ({@code FIRST}
+ * argument), a summary, the handler, and the flags and keyspace notifications. A {@link TreeList}
+ * is a list stored as a B+tree.
  */
 public final class ListCommands {
   private ListCommands() {}

@@ -132,6 +132,7 @@ final class ListPops {
             MAKES_ROOM);
   }
 
+  /** Whether a move pops from, and pushes to, the tail (RIGHT) rather than the head (LEFT). */
   private record Ends(boolean fromEnd, boolean toEnd) {
     static final Ends RIGHT_TO_LEFT = new Ends(true, false);
 

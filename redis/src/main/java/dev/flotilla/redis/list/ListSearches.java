@@ -140,7 +140,9 @@ final class ListSearches {
   }
 
   private static final class Search {
+    /** The memory limits of the running job (a command, MULTI block or script). */
     private final JobLimits limits;
+
     private final ByteString element;
     private final long maxMatches;
     private final List<Long> found = new ArrayList<>();

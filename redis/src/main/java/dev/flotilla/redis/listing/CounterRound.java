@@ -19,15 +19,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Reads the key counters of all Raft groups in one scatter-gather round. All responses must belong
- * to the same epoch (version) of the slot table, so that a migrating slot is counted exactly once.
- * The result is not a snapshot, because each group responds at a different instant. This class is
- * thread-safe.
+ * Reads the key counters of all Raft groups in one scatter-gather round. The router's layout holds
+ * the slot table. All responses must belong to the same epoch (version) of the slot table, so that
+ * a migrating slot is counted exactly once. The result is not a snapshot, because each group
+ * responds at a different instant. This class is thread-safe.
  */
 final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   /**
    * The minimum pause between two requests to a group, which leaves time for clients while the
-   * group scans its keys to count them.
+   * group is still building its counters. Each request advances that scan of its keys.
    */
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -111,8 +111,8 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   }
 
   /**
-   * Polls one group until its scan is complete, and the transaction locks that existed at its first
-   * response are released.
+   * Polls one group until it has built its counters, and the transaction locks that existed at its
+   * first response are released.
    */
   private final class GroupPoll {
     final CompletableFuture<KvAnswer> result = new CompletableFuture<>();
@@ -151,6 +151,7 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
         // A slot migration may have brought in older locks, with timestamps from another group's
         // clock.
         epoch = counted.epoch();
+        // The group's time as of its last applied log entry.
         lockCutoffMillis = count.getAppliedMillis();
       }
       if (count.hasOldestLockMillis() && count.getOldestLockMillis() <= lockCutoffMillis) {

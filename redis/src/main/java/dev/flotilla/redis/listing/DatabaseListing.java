@@ -59,7 +59,7 @@ public final class DatabaseListing {
   /**
    * The parameters of a listing.
    *
-   * @param user the user against whose limit a new cursor counts
+   * @param user the caller; SCAN cursors are stored in the cluster, and limited per user
    * @param prefix the key prefix of the database
    * @param type the name of the only type to list, or null for all types
    * @param cursor the cursor to resume from, or 0 to start at the first key
@@ -396,6 +396,7 @@ public final class DatabaseListing {
     }
 
     void continueAfter(RangeDelete.Progress progress) {
+      // The cause is the failure of a single request; failure() reports it for the whole deletion.
       Failed cause = progress.cause();
       if (cause == null) {
         retryPolicy.recordProgress();

@@ -49,12 +49,18 @@ final class LockWaitPolicy implements RetryPolicy {
 
   @Override
   public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
-    // The last request runs until its timeout, so that its error reports the lock.
+    // Once the command's time is up, the request runs until its timeout, so that its error reports
+    // the lock.
     if (phase == LatencyPhase.LOCK && toNanos - fromNanos >= MAX_REQUEST_NANOS && hasTimeLeft()) {
       abortRequests = true;
     }
   }
 
+  /**
+   * Returns whether the router may make another attempt at a request.
+   *
+   * @param inDoubt whether an earlier attempt may have taken effect
+   */
   @Override
   public boolean mayRetry(boolean inDoubt) {
     return inDoubt || !abortRequests;

@@ -48,14 +48,16 @@ final class ContextHost implements ScriptHost {
     return bytes;
   }
 
+  /** Returns the memory limits of the job: the script, or the MULTI block that contains it. */
   @Override
   public JobLimits limits() {
     return context.limits();
   }
 
   /**
-   * Returns the data size by which the script's step limit grows. The size is capped at the bytes
-   * actually processed, so that merely opening a large collection does not prolong an endless loop.
+   * Returns the size of the data that the script works on, with which its step limit grows. The
+   * size is capped at the bytes actually exchanged or touched (read or written), so that merely
+   * opening a large collection does not prolong an endless loop.
    */
   @Override
   public long dataBytes() {

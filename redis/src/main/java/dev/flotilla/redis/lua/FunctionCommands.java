@@ -36,7 +36,8 @@ import java.util.Map;
 /**
  * Implements the Redis commands FCALL and FUNCTION. A function runs with the permissions of its
  * caller, so changing a library requires write permission on the internal key that stores all
- * libraries.
+ * libraries. Loading a library may begin on a thread for short tasks, and is restarted on another
+ * thread if it takes too long.
  */
 public final class FunctionCommands {
 
@@ -55,7 +56,11 @@ public final class FunctionCommands {
 
   private FunctionCommands() {}
 
-  /** Registers the commands. Each call creates a separate cache of compiled libraries. */
+  /**
+   * Registers the commands. Each call creates a separate cache of compiled libraries. {@code
+   * RUNS_SCRIPT} keeps a command off the event loops, {@code CALLS_FUNCTION} prefetches the
+   * libraries, and {@code MASS_DELETION} lets a user's role forbid the command.
+   */
   public static void register(CommandTable.Builder table) {
     FunctionCommands functions = new FunctionCommands();
     table

@@ -14,8 +14,9 @@ import java.util.Map;
 
 /**
  * Compiles and stores Redis function libraries, for the FUNCTION commands and for imports and
- * exports. The methods throw {@link NotReadYet} if a page of the stored libraries is not loaded,
- * and must be called again once it is.
+ * exports. All libraries are stored in one hash, the catalog, which is accessed through a
+ * transactional {@link KeyView}. The methods throw {@link NotReadYet} if a B+tree page of that hash
+ * is not loaded, and must be called again once it is.
  */
 public final class FunctionLibraries {
   private static final long CACHE_BYTES = 16 << 20;
@@ -28,7 +29,7 @@ public final class FunctionLibraries {
   /**
    * Returns the sources of all libraries, sorted by library name.
    *
-   * @param key the name of {@link RedisKeys#FUNCTIONS} in the view
+   * @param key the catalog's key ({@link RedisKeys#FUNCTIONS}), as the view names it
    */
   public static List<ByteString> sources(KeyView view, ByteString key) {
     return FunctionCatalog.open(view, key).libraries().values().stream()
@@ -45,7 +46,7 @@ public final class FunctionLibraries {
    * Stores a library as FUNCTION LOAD REPLACE does, and returns its name. The cluster's feature
    * level (its format version) must be at least 6.
    *
-   * @param key the name of {@link RedisKeys#FUNCTIONS} in the view
+   * @param key the catalog's key ({@link RedisKeys#FUNCTIONS}), as the view names it
    * @throws CommandError if the library is invalid, conflicts with another library, or exceeds the
    *     limits
    */

@@ -51,12 +51,13 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
   /**
    * Runs a script or function, and translates an exceeded script limit into an exception for the
    * command engine. The engine restarts the script if the run is discarded (it accessed keys that
-   * were not loaded yet), or had the lower limit of a thread for short tasks. Otherwise the
-   * exceeded limit is reported.
+   * were not loaded yet), or ran on a thread reserved for short tasks, where a lower limit applies.
+   * Otherwise the exceeded limit is reported.
    */
   static Reply runWithLimits(String name, ScriptHost host, Supplier<Reply> run) {
     try {
       Reply reply = run.get();
+      // The finished script's memory no longer counts against the command's limit.
       host.limits().setScriptBytes(0);
       return reply;
     } catch (ScriptLimitException e) {

@@ -38,7 +38,10 @@ public final class ScriptCommands {
 
   private ScriptCommands() {}
 
-  /** Registers the commands. Each call creates a separate cache of compiled scripts. */
+  /**
+   * Registers the commands. Each call creates a separate cache of compiled scripts. {@code
+   * RUNS_SCRIPT} keeps a command off the event loops.
+   */
   public static void register(CommandTable.Builder table) {
     ScriptCommands scripts = new ScriptCommands();
     KeyPositions keys = KeyPositions.numkeys(2);
@@ -181,8 +184,8 @@ public final class ScriptCommands {
         || (arguments.size() == 3 && !Arguments.is(mode, "SYNC") && !Arguments.is(mode, "ASYNC"))) {
       throw new CommandError("ERR SCRIPT FLUSH only support SYNC|ASYNC option");
     }
-    // A flush affects all users, so it requires write permission on the internal key that
-    // invalidates all scripts.
+    // A flush affects all users, so it requires write permission on the internal key with the
+    // generation, an ID whose change invalidates all stored scripts.
     context.requireInternalWrite(ScriptStore.GENERATION_KEY);
     store.flush(context);
     return Reply.OK;

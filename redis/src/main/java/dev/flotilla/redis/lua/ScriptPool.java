@@ -107,6 +107,7 @@ final class ScriptPool {
     }
     if (pools.isEmpty()) {
       records.delete(poolsKey(sha));
+      // peek() reads the record's metadata without its value.
       ItemSummary script = records.peek(scriptKey.apply(sha));
       // A script that expires later is kept: it was loaded by release 0.4, which has no pools.
       if (script != null && script.expiresAtMillis() <= context.now() + retentionMillis) {

@@ -94,8 +94,9 @@ final class ScriptStore {
     } else if (entry == null || !(context.isDiscarded() || generation.equals(entry.generation))) {
       return null;
     }
-    // If the record is not loaded yet, this run is discarded and repeated. The cached script still
-    // runs, so that its keys are read together with the record.
+    // If the record has not been fetched from the cluster yet, this run of the command is discarded
+    // and repeated. The cached script still runs, so that its keys are read together with the
+    // record.
     ensureStored(context, entry, LOAD_RETENTION_MILLIS);
     return entry.script;
   }
@@ -113,6 +114,7 @@ final class ScriptStore {
 
   private boolean isTrusted(CommandContext context, ScriptCache.Entry entry) {
     long until = entry.trustedUntil.getOrDefault(context.user(), 0L);
+    // Unlike now(), approximateNow() needs no read from the cluster.
     return until > distrustUntil + TRUST_MILLIS && context.approximateNow() < until;
   }
 
@@ -140,7 +142,7 @@ final class ScriptStore {
       return;
     }
     entry.generation = generation;
-    // For example, because a disk is full.
+    // Scripts must sometimes run without being stored, for example while a disk is full.
     if (context.storesNoScripts()) {
       trust(context, entry);
       return;

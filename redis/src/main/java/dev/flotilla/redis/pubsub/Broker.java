@@ -81,6 +81,9 @@ public final class Broker {
   /**
    * Finds a safe point to change subscriptions. Calls back with true when all earlier messages have
    * been delivered and all later ones are certain to be, or with false on failure or timeout.
+   *
+   * @param topics the channels or patterns to change
+   * @param withKeyEvents whether a topic can match keyspace notifications
    */
   void catchUp(List<Topic> topics, boolean withKeyEvents, Consumer<Boolean> applyChange) {
     Runnable end = pending.begin(topics);

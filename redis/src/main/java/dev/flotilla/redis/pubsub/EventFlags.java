@@ -59,7 +59,8 @@ public record EventFlags(String letters) {
 
   /**
    * Returns whether these flags enable events that cannot be inferred from a key's change, so that
-   * the writer must list them in a {@link ChangeNote}.
+   * the writer must list them in a {@link ChangeNote}, an attachment to the write that watchers
+   * receive.
    */
   boolean needsNotes() {
     return isEnabled() && "g$lshztn".chars().anyMatch(c -> has((char) c));

@@ -88,7 +88,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
 
   /**
    * Starts the watch if necessary, and completes the callback with true, on the event loop, once
-   * the watch is live.
+   * the watch is live, meaning that it delivers every later change.
    */
   void whenLive(OneShotCallback done) {
     waiting.removeIf(OneShotCallback::isDone);
@@ -156,7 +156,8 @@ final class KeyEvents implements OnDemandWatch.Listener {
       return List.of();
     }
     if (change.getType() == Event.EventType.PUT) {
-      // Value type 0 is a string. Apart from Redis commands, only an import writes collections.
+      // Value type 0 is a string. Apart from Redis commands, only {@code flotilla import} writes
+      // collections, which is reported like a RESTORE.
       return List.of(change.getValueType() == 0 ? KeyEvent.SET : KeyEvent.RESTORE);
     }
     if (change.getExpired()) {

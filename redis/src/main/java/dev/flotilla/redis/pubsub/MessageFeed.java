@@ -19,8 +19,9 @@ import java.util.Map;
 
 /**
  * Watches the message logs ({@link MessageLog}) of either the ordinary or the sharded channels, and
- * delivers their messages to this balancer's subscribers. A log's <i>head</i> is the key that every
- * publish to that log writes, so its revision serves as the log position.
+ * delivers their messages to this balancer's subscribers. A log is the write history of one stored
+ * key, its <i>head</i>. Every publish to the log overwrites that key, so its revision serves as the
+ * log position.
  */
 final class MessageFeed implements OnDemandWatch.Listener {
   private record Waiter(List<ByteString> heads, OneShotCallback callback) {

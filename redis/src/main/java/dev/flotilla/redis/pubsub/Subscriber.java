@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The pub/sub subscriptions of one connection. Before a subscription starts or ends, the {@link
- * Broker} catches up: it delivers all previously published messages. A subscriber is confined to
- * the engine loop (the one event loop that owns the state shared by all Redis connections).
+ * Broker} catches up: it delivers all previously published messages, which are stored in Raft
+ * groups. A subscriber is confined to the engine loop (the one event loop that owns the state
+ * shared by all Redis connections).
  */
 public final class Subscriber {
   public static final long MAX_UNREAD_BYTES = 32 << 20;
@@ -216,7 +217,8 @@ public final class Subscriber {
    */
   private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> callback) {
     if (changing.getFirst().isSharded()) {
-      broker.catchUp(changing, false, callback); // not shared: each slot has a separate message log
+      // no shared read: each slot stores its own messages
+      broker.catchUp(changing, false, callback);
       return;
     }
     if (runningNumber <= caughtUpThrough && !withKeyEvents) {
@@ -240,6 +242,7 @@ public final class Subscriber {
       if (topic.name().size() > Topic.MAX_NAME_BYTES) {
         return Reply.error("ERR a channel or pattern exceeds the limit of 4 KiB");
       }
+      // Permissions on a channel are checked as permissions on a key that is derived from its name.
       ByteString key =
           MessageLog.permissionKey(
               topic.isPattern() ? Glob.of(topic.name()).literalPrefix() : topic.name());

@@ -26,8 +26,8 @@ final class Subscriptions implements Channels {
   private static final Reply SHARDED_MESSAGE = Reply.bulk("smessage");
 
   /**
-   * The maximum encoded size of a count, including the length prefixes of the count and of its
-   * channel name.
+   * The maximum encoded size of one of the {@link #counts}, including the length prefixes of the
+   * count and of its channel name.
    */
   private static final int COUNT_BYTES = 12;
 
@@ -37,7 +37,10 @@ final class Subscriptions implements Channels {
   private final Map<ByteString, SubscriberSet> patterns = new LinkedHashMap<>();
   private final Map<ByteString, SubscriberSet> sharded = new LinkedHashMap<>();
 
-  /** The number of subscriptions per {@link MessageLog}, keyed by the log's head (first) key. */
+  /**
+   * The number of subscriptions per head: the stored key to which a channel's messages are written,
+   * and which the balancers watch.
+   */
   private final Map<ByteString, Integer> countByHead = new LinkedHashMap<>();
 
   /** Counts the subscribers at the other balancers. */
@@ -51,8 +54,9 @@ final class Subscriptions implements Channels {
   }
 
   /**
-   * Returns the number of subscribers per channel, limited to an encoded size of {@code maxBytes}.
-   * Ordinary and sharded channels each get half of that size, oldest channels first.
+   * Returns the number of subscribers per channel, for sharing with the other balancers, limited to
+   * an encoded size of {@code maxBytes}. Ordinary and sharded channels each get half of that size,
+   * oldest channels first.
    */
   synchronized Map<Topic, Integer> counts(int maxBytes) {
     Map<Topic, Integer> counts = new LinkedHashMap<>();
@@ -147,7 +151,8 @@ final class Subscriptions implements Channels {
   /**
    * Delivers a message to the subscribers of the channel and of all matching patterns.
    *
-   * @param revealedKey the stored key that the message reveals, if any
+   * @param revealedKey the key that a keyspace notification names, which a subscriber must be
+   *     permitted to read; otherwise null
    */
   void deliver(ByteString channel, ByteString message, @Nullable ByteString revealedKey) {
     SubscriberSet direct = channels.get(channel);

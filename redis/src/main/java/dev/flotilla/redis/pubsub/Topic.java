@@ -35,7 +35,10 @@ record Topic(ByteString name, Kind kind) {
     return kind == Kind.SHARDED_CHANNEL;
   }
 
-  /** Returns the first key of the {@link MessageLog} that carries this topic's messages. */
+  /**
+   * Returns the stored key to which this topic's messages are written, and which the balancers
+   * watch to deliver them.
+   */
   ByteString head() {
     return isSharded() ? MessageLog.shardedHead(name) : MessageLog.HEAD;
   }

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how much data one job (a command, a MULTI or a script) adds, and decides whether a full
- * storage quota rejects it. The rules let the workers of a task queue keep draining it while
- * producers are rejected.
+ * storage quota (a size limit on a key prefix) rejects it. The rules let the workers of a task
+ * queue keep draining it while producers are rejected.
  *
  * <p>A job that adds no bytes is always accepted. So is a job that consumes from a queue under the
  * quota, whatever else it stores: producers are rejected, so the amount to consume is finite. Any

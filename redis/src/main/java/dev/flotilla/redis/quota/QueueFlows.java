@@ -13,8 +13,9 @@ import java.util.function.LongSupplier;
 /**
  * A directed graph of the element moves between queue keys that a balancer has seen while their
  * storage quota was far exceeded. Quota enforcement uses it to detect cycles: elements in a cycle,
- * such as retried tasks, can move indefinitely without draining any queue. Recording a move is
- * idempotent, so a command may be re-executed. Thread-safe.
+ * such as retried tasks, can move indefinitely without draining any queue, so commands that make
+ * such moves may add only little data. Recording a move is idempotent, so a command may be
+ * re-executed. Thread-safe.
  */
 public final class QueueFlows {
   /**

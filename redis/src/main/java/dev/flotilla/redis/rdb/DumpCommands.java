@@ -29,12 +29,14 @@ import java.util.List;
 /** The DUMP and RESTORE commands, which serialize and deserialize a value in Redis's RDB format. */
 public final class DumpCommands {
   /**
-   * The fixed cost per element that is charged to the command's work budget, in addition to the
-   * element's size.
+   * The fixed cost per element that is charged to the command's work budget (its CPU limit), in
+   * addition to the element's size.
    */
   private static final int ELEMENT_WORK = 64;
 
-  /** The minimum storage overhead of an element in a B+tree page. */
+  /**
+   * The minimum storage overhead of an element in a page of the B+tree that stores a collection.
+   */
   private static final int ELEMENT_OVERHEAD_BYTES = 2;
 
   /**
@@ -64,7 +66,8 @@ public final class DumpCommands {
             CommandFlag.WRITE,
             CommandTrait.notifies(KeyEvent.RESTORE),
             CommandFlag.DENYOOM,
-            // A payload may contain consumer groups, which need this cluster-wide feature level.
+            // A payload may contain consumer groups, which need this feature level (the
+            // cluster-wide format version).
             new CommandTrait.RequiredLevel(Levels.V0_5));
   }
 
@@ -85,8 +88,8 @@ public final class DumpCommands {
     context.chargeWork(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
     WholeValue whole = WholeValue.read(context, key, item);
     if (context.limits().isLarge() && item.type() != KeyType.STRING) {
-      // A large command (one that is rerun with raised limits) must have enough memory left for the
-      // payload.
+      // A large command (one that exceeded the normal size limits and is rerun with higher ones)
+      // must have enough memory left for the payload.
       context.limits().checkWriteSize(StoredCollection.storedBytes(item));
     }
     try (RdbValueWriter value = new RdbValueWriter(whole.type(), limits(context), null)) {
@@ -126,8 +129,8 @@ public final class DumpCommands {
     }
     ByteString key = arguments.get(1);
     require(context.peek(key) == null || replaces, "BUSYKEY Target key name already exists.");
-    // The key is not loaded yet, so the command will be rerun. Skip decoding the payload until
-    // then.
+    // If the key has not been fetched from its group yet, this run is discarded and repeated after
+    // the fetch. Skip decoding the payload until then.
     if (context.isDiscarded()) {
       throw NotReadYet.INSTANCE;
     }
@@ -172,8 +175,8 @@ public final class DumpCommands {
                 context.limits().checkWriteSize(elements.isEmpty() ? 0 : size[0]);
                 if (context.limits().isLarge()) {
                   // The decoded elements are briefly in memory together with the payload and the
-                  // B+tree pages. Subtracting a third of the payload's size lets a plain payload of
-                  // 64 MiB fit with 1 GiB of memory.
+                  // B+tree pages. Subtracting a third of the payload's size lets an uncompressed
+                  // payload of 64 MiB fit with 1 GiB of memory.
                   context.limits().checkElementLimits(elements.size(), size[0] - bytes.size() / 3);
                 }
               }

@@ -133,6 +133,7 @@ public final class RdbFileReader {
         case RdbCodes.EXPIRETIME_MS -> expiry = OptionalLong.of(in.littleEndian(Long.BYTES));
         case RdbCodes.EXPIRETIME -> expiry = OptionalLong.of(1_000 * in.signed(Integer.BYTES));
         case RdbCodes.FREQ -> in.skip(1);
+        // The ENTERPRISE opcodes are Redis Enterprise's, and are not part of the data.
         case RdbCodes.IDLE, RdbCodes.ENTERPRISE_RAM_LRU, RdbCodes.ENTERPRISE_HINT -> skipNumbers(1);
         case RdbCodes.RESIZEDB -> skipNumbers(2);
         case RdbCodes.SLOT_INFO -> {
@@ -141,6 +142,7 @@ public final class RdbFileReader {
         }
         case RdbCodes.AUX -> readAux();
         case RdbCodes.KEY_META -> {
+          // Valkey uses this opcode for slots that are being imported.
           if (version >= RdbPayload.FIRST_VALKEY_VERSION) {
             throw in.formatError(
                 "it was saved while slots moved to its node, so keys may be missing");
@@ -156,6 +158,7 @@ public final class RdbFileReader {
         }
         default -> {
           if (code == RdbCodes.HASH_TEMPLATE && version < RdbPayload.FIRST_VALKEY_VERSION) {
+            // A template is a list of field names that later hashes share.
             values.readTemplate();
             continue;
           }

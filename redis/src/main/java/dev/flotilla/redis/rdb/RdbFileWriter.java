@@ -34,9 +34,9 @@ public final class RdbFileWriter {
           }
         };
     out = new RdbOutput(checksummed, BUFFER_BYTES);
-    // The version is written before it is known whether any hash field expires. That is safe: Redis
-    // loads every type that it knows regardless of the version, and rejects a file with an unknown
-    // type.
+    // Hashes with expiring fields belong to a later RDB version, but it is not yet known whether
+    // the file will have any. That is safe: Redis loads every type that it knows regardless of the
+    // version, and rejects a file with an unknown type.
     out.bytes(
         ByteString.copyFromUtf8(
             dialect == RdbDialect.REDIS
@@ -52,7 +52,7 @@ public final class RdbFileWriter {
    * Writes a key and its value.
    *
    * @param expiresAtMillis the expiration time, or 0 if the key does not expire
-   * @param header the collection's metadata, or null if its type has none
+   * @param header a stream's metadata, such as its last ID, or null for other types
    */
   public void writeKey(
       int database,

@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * consumer.
  *
  * @param elements the number of elements passed to the consumer
- * @param header the collection's metadata, or null if its type has none
+ * @param header a stream's metadata, such as its last ID, or null for other types
  * @param rejectionReason the reason why the value cannot be stored, in which case the consumer
  *     received only some elements; otherwise null
  * @param hasExpiredFields whether expired hash fields were skipped

@@ -52,6 +52,7 @@ final class RdbValueReader {
    * that can only be skipped.
    */
   KeyType typeOf(int code) {
+    // HASH_2 is Valkey's hash with expiring fields. The higher codes are Redis's.
     if (isValkey ? code > RdbCodes.HASH_2 : code == RdbCodes.HASH_2) {
       throw unknownType(code);
     }

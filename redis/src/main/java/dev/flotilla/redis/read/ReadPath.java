@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves read-only commands from one event loop's record cache, bypassing the lanes (queues of
- * commands that share keys and run as one batch). {@link RollCalls} keeps the cache linearizable
- * with ReadIndex-style quorum checks.
+ * commands that share keys and run as one batch). {@link RollCalls} holds the cache, and keeps it
+ * linearizable with roll calls (ReadIndex-style quorum checks that also return the changed keys).
  */
 public final class ReadPath {
   /** Receives the outcome of reads that were started together, on their event loop. */

@@ -24,7 +24,7 @@ public final class RespDecoder {
 
   /**
    * The commands whose fourth and later arguments may exceed {@link #MAX_ARGUMENT_BYTES}, because
-   * such an argument can contain many values.
+   * such an argument can be a serialized collection of many values.
    */
   private static final List<String> PAYLOAD_COMMANDS =
       List.of("restore", "eval", "evalsha", "fcall", "eval_ro", "evalsha_ro", "fcall_ro");

@@ -20,8 +20,8 @@ public final class ClusterTimeouts {
   private ClusterTimeouts() {}
 
   /**
-   * Returns how long a command may wait for a leader, or for the keys of other connections'
-   * commands that are batched with it.
+   * Returns how long a command may wait for a leader. Commands of several connections can run as
+   * one batch, so this also bounds the wait for the other commands' keys.
    */
   public static long timeoutNanos(KvService router) {
     return BASE_TIMEOUT_NANOS + latencyAllowanceNanos(router);

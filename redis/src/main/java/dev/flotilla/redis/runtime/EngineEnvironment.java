@@ -10,9 +10,9 @@ import java.util.function.Supplier;
 /**
  * The clocks, randomness, threads and watches used by the engine that executes Redis commands.
  *
- * @param router the monotonic clock, timer and random generator
+ * @param router the request router's monotonic clock, timer and random generator
  * @param wallMillis the wall clock in epoch milliseconds, which decides across balancers which
- *     batch of commands is older, and so may reserve a contended key
+ *     batch of commands is older, and so takes priority when both need the same key
  * @param loop the engine loop: the one event loop that owns command batches, blocked clients and
  *     subscriptions
  * @param workers the worker threads; a batch of commands that they keep rejecting fails with

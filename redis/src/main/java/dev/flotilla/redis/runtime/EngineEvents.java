@@ -17,16 +17,20 @@ public interface EngineEvents {
   default void conflict() {}
 
   /**
-   * Called when a batch must wait, because another batch has reserved one of its keys or is about
-   * to write it.
+   * Called when a batch must wait, because another batch has reserved one of its keys to avoid
+   * starvation, or is about to write it.
    */
   default void batchYielded() {}
 
-  /** Called when a rejected batch is split into smaller ones for a retry. */
+  /**
+   * Called when a Raft group has rejected a batch, which is then split into smaller ones for a
+   * retry.
+   */
   default void batchSplit() {}
 
   /**
-   * Called when the balancer itself rejects commands because the quota of this key prefix is full.
+   * Called when the balancer itself rejects commands because the storage quota of this key prefix
+   * is full.
    */
   default void refusedForQuota(ByteString prefix, int commands) {}
 

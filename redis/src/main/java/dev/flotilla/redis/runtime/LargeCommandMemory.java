@@ -6,7 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * A memory budget shared by the running large job (a command, MULTI or script that is too big for
  * an ordinary transaction) and the connections that buffer a large command or reply. A job gets the
  * memory that the connections leave free when it starts, and the reading of large input pauses
- * while it runs. Part of an idle budget is lent to a cache. Thread-safe.
+ * while it runs. Part of an idle budget is lent to the balancer's cache of collection pages.
+ * Thread-safe.
  */
 public final class LargeCommandMemory {
   private final long maxBytes;

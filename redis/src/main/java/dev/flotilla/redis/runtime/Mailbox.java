@@ -35,8 +35,8 @@ public final class Mailbox implements Executor {
   }
 
   /**
-   * Sends the message immediately, so that it arrives before anything that a client does next on
-   * any loop.
+   * Sends the message without waiting for the end of the loop iteration, so that it arrives before
+   * any message that a client's next command causes, even from another loop.
    */
   public void executeAndFlush(Runnable message) {
     messages.add(message);

@@ -25,9 +25,9 @@ import org.jspecify.annotations.Nullable;
  * lanes and wait queues.
  *
  * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job that the
- * cache can usually serve, and that shares no lane with the writers of its keys. {@link IdlePops}
- * lets most pops skip even the probe, by joining a group of equivalent pops that are already
- * blocked.
+ * balancer's read cache can usually serve, and that shares no lane with the writers of its keys.
+ * {@link IdlePops} lets most pops skip even the probe, by joining a group of equivalent pops that
+ * are already blocked.
  */
 final class BlockingJob implements Waiter.Command {
   static final Reply UNBLOCKED = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
@@ -71,8 +71,13 @@ final class BlockingJob implements Waiter.Command {
   private @Nullable JobResult lastResult;
   private @Nullable Waiter waiter;
   private boolean isProbe;
+
+  /** Whether the command had found its keys empty before it was last woken. */
   private boolean hasBlocked;
+
   private boolean hasRetried;
+
+  /** Whether {@link #unblock} has cancelled the wait. */
   private boolean unblocked;
 
   /** The start of the current series of failed runs, or null if the last run did not fail. */
@@ -216,7 +221,10 @@ final class BlockingJob implements Waiter.Command {
     submitToLane(this::onResult);
   }
 
-  /** Returns whether a read has found the keys empty since the command arrived. */
+  /**
+   * Returns whether a read has found the keys empty since the command arrived. A pop that joined a
+   * group without reading must not time out before then.
+   */
   private boolean isConfirmed() {
     return popGroup == null || !popGroup.unconfirmed.contains(waiter);
   }

@@ -55,8 +55,8 @@ final class CommandDispatcher {
   private boolean expectsToBlock = true;
 
   /**
-   * The time of the last reply that may be newer than the cache. Stale reads must not use older
-   * data.
+   * The time of the last reply that did not come from the cache, and so may be newer than it. Stale
+   * reads must not use older data.
    */
   private long lastUncachedReplyNanos;
 
@@ -168,8 +168,8 @@ final class CommandDispatcher {
     if (spec.needsCluster()) {
       job.inPipeline(queue.pipeline.firstCommand, command.number);
     }
-    // A pub/sub command may first have to wait for pending subscription changes or subscriber
-    // counts.
+    // The broker (the balancer's pub/sub component) may make a pub/sub command wait for pending
+    // subscription changes or subscriber counts.
     Runnable add =
         () -> context.lanes().add(job, context.broker().prerequisiteOf(spec, command.arguments));
     context.link().toEngine().execute(add);
@@ -187,7 +187,7 @@ final class CommandDispatcher {
     boolean isResultReply = reply.equals(result.reply());
     CommandOutcome outcome =
         isResultReply ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
-    // LOADING makes task queue workers reconnect, whereas TRYAGAIN makes them exit.
+    // The error LOADING makes Celery and RQ workers reconnect, whereas TRYAGAIN makes them exit.
     boolean loading =
         outcome == CommandOutcome.GROUP_DOWN
             && queue.size() == 1
@@ -409,6 +409,7 @@ final class CommandDispatcher {
         command.isFromCache = true;
         if (command.trackedReads != null) {
           for (ByteString key : calls.get(i).keys()) {
+            // CLIENT TRACKING needs the revision at which each key's value or expiry last changed.
             command.trackedReads.fromCache().put(key, changeRevisions.applyAsLong(keyIndex++));
           }
         }

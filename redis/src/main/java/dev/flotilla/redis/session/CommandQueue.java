@@ -81,8 +81,8 @@ final class CommandQueue {
 
   /**
    * Returns whether a barrier may start, which normally requires that no other command has started.
-   * Consecutive subscription changes may overlap, so that they share one read of the pub/sub
-   * message log.
+   * Consecutive subscription changes may overlap, because each must wait until earlier published
+   * messages have been delivered, and they can share that wait.
    */
   boolean mayStartAsBarrier(PendingCommand next) {
     return started == 0

@@ -108,6 +108,8 @@ public final class IdlePops {
       Consumer<JobResult> onResult =
           result -> {
             confirming = false;
+            // The probe found the keys empty, or was inconclusive (needsRegularRun: it would have
+            // popped an element, or missed the read cache), or failed.
             if (result.blocked() != null) {
 
               covered.stream().filter(pop -> !pop.isExpired()).forEach(unconfirmed::remove);

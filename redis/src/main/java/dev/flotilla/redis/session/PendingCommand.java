@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one command in its connection's {@link CommandQueue}, from arrival until reply. The
- * balancer's network layer subclasses this class to add its accounting.
+ * balancer's network layer subclasses this class to add its accounting. That layer may <i>drop</i>
+ * a command, for example an oversized one: it discards the arguments, and queues only an error.
  */
 public class PendingCommand {
   /**
@@ -32,7 +33,7 @@ public class PendingCommand {
   /** Whether later commands wait until this one has left the queue. */
   boolean isBarrier;
 
-  /** Whether the command is temporarily prevented from starting. */
+  /** Whether the command must not start yet, for example because it is waiting out a rate limit. */
   boolean isPaused;
 
   boolean isFromCache;
@@ -76,8 +77,8 @@ public class PendingCommand {
   }
 
   /**
-   * Returns the execution result, or null if the command was served from the cache or did not need
-   * the cluster.
+   * Returns the result of the job (the execution of this command or MULTI), or null if the command
+   * was served from the balancer's read cache or did not need the cluster.
    */
   public final @Nullable JobResult result() {
     return result;

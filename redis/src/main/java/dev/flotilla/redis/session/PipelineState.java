@@ -28,10 +28,13 @@ final class PipelineState {
    */
   private static final int LONG_MULTI_COMMANDS = 10_000;
 
+  /** Whether any command has accessed a key since the connection was opened. */
   private boolean hasUsedKeys;
 
   // The state of the current pipeline.
+  /** The sequence number of the pipeline's first command. */
   long firstCommand;
+
   private boolean pipelineHasUsedKeys;
   private boolean refused;
   private long pausedNanos;

@@ -91,8 +91,8 @@ final class PushChannel implements Subscriber.Connection {
   }
 
   /**
-   * Counts the connection as blocked while its subscription waits for a Raft group, or disconnects
-   * it if too many connections are blocked.
+   * Counts the connection as blocked while a subscription change waits for a Raft group that stores
+   * published messages, or disconnects it if too many connections are blocked.
    */
   @Override
   public void onWaiting() {

@@ -24,7 +24,10 @@ public final class RedisSession {
   private final SessionContext context;
   private final SessionConnection connection;
 
-  /** The connection's state that is shared with the event loop that executes its commands. */
+  /**
+   * The connection's state that is shared with the event loop that executes its commands and MULTIs
+   * (jobs).
+   */
   private final JobSource source = new JobSource();
 
   private final MultiState multi;
@@ -38,7 +41,9 @@ public final class RedisSession {
   /** Prevents reentrant calls of {@link #advance}. */
   private boolean advancing;
 
-  /** The sequence number of the latest command that cannot be served from the cache. */
+  /**
+   * The sequence number of the latest command that cannot be served from the balancer's read cache.
+   */
   private long lastUncacheable;
 
   /**
@@ -253,8 +258,8 @@ public final class RedisSession {
   }
 
   private boolean tryToStart(PendingCommand command, CommandSpec spec) {
-    // Reads pipelined before a write are batched with it, because validating the cache would cost
-    // an extra round trip.
+    // Reads pipelined before a write are batched with it, because a cached read needs an extra
+    // round trip to confirm that the cache is current.
     boolean cached =
         lastUncacheable < command.number
             && !multi.isOpen()

@@ -32,7 +32,9 @@ public final class SessionCommands {
 
   /**
    * Registers the commands. A {@code BARRIER} command waits for the connection's earlier commands,
-   * and later ones wait for it.
+   * and later ones wait for it. {@code CHANGES_CONNECTION} marks a command that affects the meaning
+   * of later ones, {@code RUNS_IN_MULTI} one that a MULTI does not queue, and {@code RUNS_LOCALLY}
+   * one that does not need the cluster.
    */
   public static void register(CommandTable.Builder table) {
     table

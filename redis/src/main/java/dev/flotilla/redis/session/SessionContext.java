@@ -18,9 +18,9 @@ import java.util.function.IntSupplier;
 import java.util.function.Supplier;
 
 /**
- * The dependencies shared by all sessions on one event loop. The components from {@code lanes}
- * onwards belong to the engine loop (the one event loop that owns the state shared by all
- * connections), so sessions reach them only by messages through {@code link}.
+ * The dependencies shared by all sessions (the states of Redis connections) on one event loop. The
+ * components from {@code lanes} onwards belong to the engine loop (the one event loop that owns the
+ * state shared by all connections), so sessions reach them only by messages through {@code link}.
  *
  * @param maxValueBytes supplies the cluster's limit on the size of a value
  * @param largeMemory the balancer-wide memory budget for large commands and replies

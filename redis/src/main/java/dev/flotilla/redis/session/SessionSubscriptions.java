@@ -10,12 +10,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Forwards a connection's SUBSCRIBE and UNSUBSCRIBE commands to its {@link Subscriber}, which runs
- * on the engine loop (the one event loop that owns all subscriptions).
+ * on the engine loop (the one event loop that owns all subscriptions). Replies and messages return
+ * through a {@link PushChannel}, which is a proxy for the connection, not a pub/sub channel.
  */
 final class SessionSubscriptions {
   private record EngineSide(PushChannel channel, Subscriber subscriber) {}
 
-  /** The subscription counts as of the last confirmation. */
+  /** The subscription counts as of the last reply to a subscription change. */
   Subscriber.Counts counts = Subscriber.Counts.NONE;
 
   private final SessionContext context;

@@ -31,9 +31,10 @@ public final class SessionTracking implements InvalidationInbox {
   /**
    * The information needed to register a command's reads.
    *
-   * @param clock the logical clock (a count of key changes) when the command started
-   * @param fromCache collects the keys served from the cache, each with the revision of its last
-   *     change
+   * @param clock the number of key changes that the table of tracked keys had seen when the command
+   *     started
+   * @param fromCache collects the keys served from the balancer's read cache, each with the
+   *     revision of its last change
    * @param cachingOverride whether CLIENT CACHING preceded the command
    */
   record Reads(
@@ -50,7 +51,10 @@ public final class SessionTracking implements InvalidationInbox {
   private final SessionContext context;
   private final SessionConnection connection;
 
-  /** The connection's state that is shared with the engine loop. */
+  /**
+   * The connection's state that is shared with the engine loop, which executes its commands as
+   * jobs.
+   */
   private final JobSource source;
 
   private final PushChannel channel;
@@ -84,8 +88,9 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   /**
-   * Turns tracking on, or changes its mode. The future completes when the watch for key changes is
-   * live, or the wait for it has timed out.
+   * Turns tracking on, or changes its mode. The balancer learns of key changes by watching the
+   * cluster. The future completes with true once that watch is running, or with false after a
+   * timeout.
    */
   public CompletableFuture<Boolean> turnOn(
       TrackingMode newMode, Tracker.@Nullable Redirect newRedirect) {

@@ -24,7 +24,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** Registers all set commands, and implements those that work on individual members. */
+/**
+ * Registers all set commands, and implements those that work on individual members. A set is stored
+ * as a B+tree ({@link TreeMembers}) whose pages are fetched on demand.
+ */
 public final class SetMemberCommands {
   private SetMemberCommands() {}
 

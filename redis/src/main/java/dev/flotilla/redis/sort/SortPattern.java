@@ -62,9 +62,10 @@ final class SortPattern {
       Item item = context.get(key);
       return item != null && item.knownType() == KeyType.STRING ? item.value() : null;
     }
-    // Counts the cost of the field lookup towards the command's work budget, which is measured in
-    // bytes.
+    // Counts the cost of the field lookup towards the limit on the work of one command, which is
+    // measured in bytes.
     context.chargeWork(text.size());
+    // Unlike get, peek returns only the key's metadata.
     ItemSummary found = context.peek(key);
     return found != null && found.type().requireKnown() == KeyType.HASH
         ? LazyFieldExpiry.openHash(context, key).get(text.substring(keyEnd + 2))

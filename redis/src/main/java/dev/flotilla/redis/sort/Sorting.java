@@ -23,7 +23,10 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Parses and executes one SORT or SORT_RO command. */
+/**
+ * Parses and executes one SORT or SORT_RO command. Collections are stored as B+trees whose pages
+ * are fetched on demand.
+ */
 final class Sorting {
   /**
    * The cost of sorting one element or looking up one value, charged to the command's work budget,

@@ -23,7 +23,9 @@ import java.util.List;
 /**
  * The XCLAIM and XAUTOCLAIM commands, with which a consumer takes over pending stream entries. A
  * stream's B+tree pages are loaded on demand: an entry on an unloaded page appears absent, and the
- * command is rerun once the page has been fetched.
+ * command is rerun once the page has been fetched. {@link JobLimits} are the memory limits of the
+ * running command, and {@code REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that
+ * consumer groups need.
  */
 final class ClaimCommands {
   private static final long DEFAULT_COUNT = 100;

@@ -22,7 +22,11 @@ import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyEvent;
 import java.util.List;
 
-/** The subcommands of XGROUP, which manage a stream's consumer groups and their consumers. */
+/**
+ * The subcommands of XGROUP, which manage a stream's consumer groups and their consumers. {@code
+ * REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that consumer groups need. A destroyed
+ * group may be too large to delete in one write, so later writes purge its leftover data.
+ */
 final class ConsumerGroupCommands {
   private ConsumerGroupCommands() {}
 

@@ -22,7 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The commands that delete stream entries by ID: XDEL, XDELEX and XACKDEL. An instance executes one
- * command.
+ * command. {@code REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that consumer groups
+ * need.
  */
 final class EntryDeletions {
   private static final String SYNTAX = GroupReferences.SYNTAX + " IDS numids id [id ...]";

@@ -15,7 +15,7 @@ import java.util.List;
 
 /**
  * Builds the descriptions of consumer groups and consumers for one XINFO reply, and checks their
- * total size against the command's limits.
+ * total size against the command's memory limits ({@link JobLimits}).
  */
 final class GroupInfo {
   private long elements;

@@ -18,7 +18,11 @@ import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The XREADGROUP command. An instance executes the command once. */
+/**
+ * The XREADGROUP command. An instance executes the command once. A stream is stored as a B+tree
+ * whose pages are fetched on demand; a run that misses a page is discarded and repeated. {@code
+ * REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that consumer groups need.
+ */
 final class GroupReads {
   private final CommandContext context;
   private final ReadOptions options;
@@ -103,6 +107,10 @@ final class GroupReads {
         : (int) Math.min(options.count(), replyBuilder.remainingEntries());
   }
 
+  /**
+   * Delivers new entries. The result is {@code PENDING_ENTRIES} if the consumer became their owner,
+   * and {@code ENTRIES} if it only received them.
+   */
   private Delivery deliver(ByteString key, OpenConsumerGroup group, Consumer consumer, long now) {
     Id last = group.group().lastId();
     if (last.compareTo(group.header.lastId()) >= 0 || replyBuilder.remainingBytes() <= 0) {

@@ -162,7 +162,10 @@ final class OpenConsumerGroup {
     return consumers.create(name, nowMillis);
   }
 
-  /** What a consumer received from an attempt to read or claim entries. */
+  /**
+   * What a consumer received from an attempt to read or claim entries. {@code ENTRIES} means that
+   * none became newly pending, as with NOACK or a redelivery.
+   */
   enum Delivery {
     NOTHING,
     ENTRIES,
@@ -172,7 +175,8 @@ final class OpenConsumerGroup {
 
   /**
    * Updates the consumer's seen and active times after an attempt to read or claim, and saves the
-   * stream if anything has changed.
+   * stream if anything has changed. The same write deletes some leftover data of groups that XGROUP
+   * DESTROY has removed.
    */
   void save(Consumer consumer, Delivery delivery, long nowMillis) {
     if (delivery != Delivery.NOTHING

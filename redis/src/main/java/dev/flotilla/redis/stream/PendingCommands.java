@@ -22,6 +22,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The XACK and XPENDING commands, which acknowledge and list a consumer group's pending entries.
+ * {@link JobLimits} are the memory limits of the running command, and {@code
+ * REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that consumer groups need.
  */
 final class PendingCommands {
   // A search for idle entries examines batches of growing size, because each batch may cost a read
@@ -62,6 +64,7 @@ final class PendingCommands {
     for (ByteString argument : arguments.subList(3, arguments.size())) {
       removed += group.pending.remove(StreamIds.parse(argument, 0)) ? 1 : 0;
     }
+    // The write also deletes some leftover data of groups that XGROUP DESTROY has removed.
     group.stream.purgeDestroyedGroupsAndSave();
     return Reply.integer(removed);
   }

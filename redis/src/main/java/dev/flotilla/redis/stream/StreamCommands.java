@@ -143,6 +143,7 @@ public final class StreamCommands {
     if (trimming.apply(stream, added) > 0) {
       context.notifyKeyEvent(arguments.get(1), KeyEvent.XTRIM);
     }
+    // The write also deletes some leftover data of groups that XGROUP DESTROY has removed.
     stream.purgeDestroyedGroupsAndSave();
     return StreamIds.reply(id);
   }

@@ -131,6 +131,9 @@ final class StreamInfo {
     return stream;
   }
 
+  /**
+   * Returns the first entry or nil, within a command's default ({@code ORDINARY}) memory limits.
+   */
   private static Reply entryOrNull(List<TreeStream.Item> items) {
     return items.isEmpty()
         ? Reply.NULL

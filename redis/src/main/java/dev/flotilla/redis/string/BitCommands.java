@@ -25,7 +25,7 @@ import java.util.List;
 
 /**
  * The commands that treat a string as a bitmap. Bit 0 is the most significant bit of the first
- * byte.
+ * byte. {@code READS_STRINGS} makes the balancer prefetch even large values for a command.
  */
 public final class BitCommands {
   private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";

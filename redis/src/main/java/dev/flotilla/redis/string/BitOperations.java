@@ -23,7 +23,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** The BITOP command. Shorter or absent strings are treated as padded with zeros. */
+/**
+ * The BITOP command. Shorter or absent strings are treated as padded with zeros. {@code
+ * READS_STRINGS} makes the balancer prefetch even large values for the command.
+ */
 public final class BitOperations {
   private enum Operation {
     AND,

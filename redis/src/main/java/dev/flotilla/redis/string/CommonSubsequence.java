@@ -52,6 +52,8 @@ public final class CommonSubsequence {
     this.second = second.toByteArray();
     this.rowWords = Math.ceilDiv(second.size(), Long.SIZE);
     int words = (first.size() + 1) * rowWords;
+    // Report the cost, so that an expensive call is moved off the threads that short commands
+    // share.
     context.chargeWork((long) words * Long.BYTES);
     this.rows = new long[words];
     fill();

@@ -115,6 +115,7 @@ public final class ConditionalWrites {
         options.expiryArgument == null
             ? 0
             : options.expiry.expiresAtMillis(context, options.expiryArgument, "msetex");
+    // Unlike get, peek reads only a key's metadata, without its value.
     boolean conditionFailed = false;
     for (int i = 0; options.condition != SetOptions.Condition.ALWAYS && i < pairs.size(); i += 2) {
       conditionFailed |= options.forbidsWrite(context.peek(pairs.get(i)));

@@ -42,9 +42,10 @@ public final class StringCommands {
   private StringCommands() {}
 
   /**
-   * Registers the commands. {@code READS_STRINGS} prefetches even large values, and {@code
-   * PLAIN_GET} lets the cache reply without the handler. A {@code PlainSet.Form} locates the value
-   * and the TTL of a SET that can be sent without reading its key.
+   * Registers the commands. {@code READS_STRINGS} makes the balancer fetch even large values before
+   * it runs the handler, and {@code PLAIN_GET} lets it reply from its cache without the handler. A
+   * {@code PlainSet.Form} locates the value and the TTL of a SET that can be sent without reading
+   * its key.
    */
   public static void register(CommandTable.Builder table) {
     KeyPositions key = KeyPositions.FIRST;
@@ -275,6 +276,7 @@ public final class StringCommands {
       if (options.returnsOld) {
         reply = get(context, arguments);
       }
+      // Unlike get, peek reads only the key's metadata, without its value.
       ItemSummary old = context.peek(key);
       if (options.forbidsWrite(old)
           || (options.comparison != null
@@ -381,6 +383,7 @@ public final class StringCommands {
     if ((sum < old) != (increment < 0)) {
       throw new CommandError(Errors.OVERFLOW);
     }
+    // Unlike put, update keeps the key's expiry.
     context.update(key, KeyType.STRING, Integers.format(sum));
     return Reply.integer(sum);
   }

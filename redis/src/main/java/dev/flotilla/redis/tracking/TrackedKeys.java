@@ -20,10 +20,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The tracking table of CLIENT TRACKING: records which connections of one balancer may have cached
- * which keys, and sends invalidations when a watch reports changes. Unless documented otherwise,
- * this class is confined to the engine loop (the one event loop that owns the state shared by all
- * Redis connections).
+ * The tracking table of CLIENT TRACKING: records which connections of one balancer, each
+ * represented by a {@link Tracker}, may have cached which keys. The table runs a watch (a
+ * subscription to all key changes in the cluster), and sends invalidations for its events. Unless
+ * documented otherwise, this class is confined to the engine loop (the one event loop that owns the
+ * state shared by all Redis connections).
  */
 public final class TrackedKeys implements OnDemandWatch.Listener {
 
@@ -258,8 +259,8 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
 
   /**
    * Invalidates the changed keys. A write may have a note (an attachment that identifies the
-   * writing connection). A "noted" event is skipped, because the next event reports the same change
-   * with its note.
+   * writing connection), and then yields two events: one flagged {@code noted}, which is skipped,
+   * and one that carries the note.
    */
   @Override
   public void onEvents(List<Event> events) {
@@ -284,7 +285,8 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   /** Returns the lowest revision at which a read reflects the event. */
   private static long revisionOf(Event event) {
     long version = event.getKv().getVersion();
-    // An expiry event carries the revision of the expired value.
+    // The version field holds the key's revision, which for an expiry event is that of the expired
+    // value.
     return version == 0 ? MAX_REVISION : version + (event.getExpired() ? 1 : 0);
   }
 

@@ -78,7 +78,8 @@ public final class Tracker {
   /**
    * Registers the keys of a reply that is being sent to the client.
    *
-   * @param since the value of {@link TrackedKeys#clock} when the command started
+   * @param since the value of {@link TrackedKeys#clock}, a logical clock that advances with each
+   *     key change, when the command started
    * @param read the keys that the client may cache, with the revisions that it has seen
    * @param changed the keys that the command has written, with their new revisions. These keys are
    *     invalidated immediately, so that the client reads its own writes

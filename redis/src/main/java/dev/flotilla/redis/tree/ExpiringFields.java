@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExpiringFields {
   /**
-   * The number of expired fields whose pages are prefetched when a removal needs an unloaded page.
-   * The next commands of the same batch are likely to need them.
+   * The number of expired fields whose pages are prefetched when a removal needs a page that has
+   * not been fetched from the cluster. The following commands on this hash are likely to need them.
    */
   private static final int REMOVAL_READ_AHEAD = 64;
 
@@ -26,7 +26,10 @@ final class ExpiringFields {
   private final Tree byName;
   private final Tree byDeadline;
 
-  /** The offset that restores from backups have added to all stored deadlines. */
+  /**
+   * The offset to add to each stored deadline. Restoring a backup can raise it, so that fields keep
+   * their remaining TTLs.
+   */
   private final long restoreShiftMillis;
 
   private long watermark;

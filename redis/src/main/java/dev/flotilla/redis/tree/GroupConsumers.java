@@ -68,8 +68,8 @@ public final class GroupConsumers {
   }
 
   /**
-   * Returns a consumer's name, or an empty string if its page is not loaded yet, in which case the
-   * command is rerun.
+   * Returns a consumer's name, or an empty string if its B+tree page is not loaded yet. The calling
+   * Redis command is then discarded, and rerun once the page has been fetched.
    */
   public ByteString nameOf(long number) {
     return nameCache.computeIfAbsent(

@@ -71,7 +71,8 @@ final class KeyedTree<T> {
 
   /** Returns at most {@code count} of the elements between two ranks. */
   List<T> range(long from, long to, long count) {
-    // If a page was not loaded, the ranks are only estimates, and the command will be rerun.
+    // Pages are fetched on demand. If one was missing, the ranks are only estimates, and the
+    // calling Redis command is rerun once the page has arrived.
     return tree.store.hasMissingPages()
         ? List.of()
         : new TreeReader<>(tree, entries)

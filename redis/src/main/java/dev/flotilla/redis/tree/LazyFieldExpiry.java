@@ -49,8 +49,8 @@ public final class LazyFieldExpiry {
   }
 
   /**
-   * Returns the current time for computing new expiration times. After a slot migration, the
-   * watermark may be ahead of the clock of the key's Raft group.
+   * Returns the current time for computing new expiration times. Each Raft group has a separate
+   * clock, so the watermark may be ahead of it after the key has migrated from another group.
    */
   public static long now(CommandContext context, ByteString key, TreeHash hash) {
     ExpiringFields fields = hash.expiring();
@@ -73,7 +73,7 @@ public final class LazyFieldExpiry {
     }
     context.expireFields(key, hash::save);
     // If the last field has expired, reopen the key, so that a recreated hash does not inherit the
-    // old key's TTL.
+    // old key's TTL. A hash with missing (not yet fetched) pages may only appear empty.
     return hash.isEmpty() && !hash.hasMissingPages() ? TreeHash.open(context, key) : hash;
   }
 

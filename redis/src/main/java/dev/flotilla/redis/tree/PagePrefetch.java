@@ -8,8 +8,8 @@ enum PagePrefetch {
   NONE(0),
   RANGE(4),
   /**
-   * The policy for pops. A batch of pops discovers unloaded pages one at a time, so without
-   * read-ahead each page would cost a round trip.
+   * The policy for commands such as LPOP. Many pops that run as one batch discover unloaded pages
+   * one at a time, so without read-ahead each page would cost a round trip to the cluster.
    */
   POP(64);
 

@@ -7,7 +7,11 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.IntStream;
 
-/** Splits an oversized B+tree page into several pages. */
+/**
+ * Splits an oversized page of a Redis collection's B+tree into several pages. A tree is ordered by
+ * key, by position (for lists) or by the hashes of its keys. In hash order, the entries within a
+ * leaf are in insertion order.
+ */
 final class PageSplit {
   /**
    * The minimum number of children for splitting an inner page. With fewer, halves with a single
@@ -120,8 +124,8 @@ final class PageSplit {
       halve(splitAt, to);
       return;
     }
-    // Keep the entries in their original order, so that the delta against the stored page consists
-    // only of removals.
+    // Keep the entries in their original order. A write sends only the differences from the stored
+    // page, which then consist only of removals.
     int[] entries = Arrays.copyOfRange(sorted, from, to);
     Arrays.sort(entries);
     Page piece = new Page(page.height);

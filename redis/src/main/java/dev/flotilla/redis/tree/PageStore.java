@@ -41,8 +41,8 @@ final class PageStore {
   private static final long MAX_TOUCHED_BYTES = 256 << 20;
 
   /**
-   * The corresponding limit for a command that has been rerun with raised limits (see {@link
-   * JobLimits#isLarge}).
+   * The corresponding limit for a large job: a command that has exceeded the ordinary limits, and
+   * is rerun with raised ones (see {@link JobLimits#isLarge}).
    */
   private static final long MAX_TOUCHED_BYTES_IF_LARGE = 64L << 30;
 

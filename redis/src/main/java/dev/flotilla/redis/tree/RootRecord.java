@@ -38,14 +38,15 @@ final class RootRecord {
   ByteString header = ByteString.EMPTY;
 
   /**
-   * The hash seed, or 0 until one is needed. The seed never changes afterwards, because scan
-   * cursors are hash values.
+   * The seed of the hash function that orders fields and members, or 0 until one is needed. The
+   * seed never changes afterwards, because scan cursors are hash values.
    */
   long seed;
 
   /**
-   * The expiry header, which is non-null if and only if the collection is a hash with expiring
-   * fields.
+   * The summary of the fields' expiry times, which precedes the encoded root. Non-null if and only
+   * if the collection is a hash with expiring fields. Trees 1 and 2 then hold those fields by name
+   * and by expiry time.
    */
   @Nullable FieldExpiry fieldExpiry;
 

@@ -16,10 +16,11 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Redis collection that is stored in counted B+trees, opened for one command. An absent key is an
- * empty collection. Changes are buffered until {@link #save}, so a command must not open the same
- * key twice and modify both instances. Optional <i>auxiliary trees</i> store a stream's consumer
- * groups or a hash's expiring fields.
+ * A Redis collection that is stored in counted B+trees, opened for one command. The key's value
+ * holds the roots, and the other pages are loaded on demand. An absent key is an empty collection.
+ * Changes are buffered until {@link #save}, so a command must not open the same key twice and
+ * modify both instances. Optional <i>auxiliary trees</i> store a stream's consumer groups or a
+ * hash's expiring fields.
  *
  * <p>Ranks are 0-based positions. A range includes its start but not its end, which may exceed the
  * size.

@@ -174,6 +174,7 @@ public final class StreamGroups {
         value.getLong());
   }
 
+  /** Decodes the five-byte identifier of a group or a consumer. */
   static long readGroupOrConsumerNumber(ByteBuffer value) {
     return (value.get() & 0xffL) << Integer.SIZE | Integer.toUnsignedLong(value.getInt());
   }

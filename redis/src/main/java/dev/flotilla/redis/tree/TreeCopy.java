@@ -37,7 +37,8 @@ public final class TreeCopy {
       }
       boolean hasPages =
           Arrays.stream(store.root.rootPages).anyMatch(rootPage -> !rootPage.isLeaf());
-      // A command that commits in several steps can defer reading the pages until its commit.
+      // A command that is too large for one log entry commits in several steps, and can defer
+      // reading the pages until then. For any other command, copyLazily returns false.
       if (hasPages && source.copyLazily(from, item, target, to)) {
         return true;
       }

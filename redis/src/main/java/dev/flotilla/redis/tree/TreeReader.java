@@ -75,7 +75,8 @@ final class TreeReader<T> {
    */
   Slice<T> scan(long cursor, long count) {
     PageStore store = tree.store;
-    // A collection has no hash seed while it is small enough to need no hash order.
+    // The seed of the hash function that orders the elements is 0 while the collection is small
+    // enough to need no hash order.
     if (store.root.seed == 0) {
       return new Slice<>(0, range(0, Long.MAX_VALUE, PagePrefetch.NONE));
     }

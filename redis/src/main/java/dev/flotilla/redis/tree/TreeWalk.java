@@ -6,9 +6,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One in-order traversal of a range of ranks in a counted B+tree whose pages are loaded on demand.
- * After the first unloaded page, the traversal visits no more entries and only requests the
- * following pages, so that they are all available when the command is rerun.
+ * One in-order traversal of a range of ranks in a counted B+tree that stores a Redis collection.
+ * Pages are loaded on demand: a command that needs an unloaded page is rerun once that page has
+ * been fetched. After the first unloaded page, the traversal therefore visits no more entries and
+ * only requests the following pages.
  */
 final class TreeWalk {
   /**
@@ -20,9 +21,9 @@ final class TreeWalk {
   private static final int WINDOW_GROWTH = 3;
 
   /**
-   * The range size above which a command that runs with raised limits ({@code JobLimits.isLarge})
-   * <i>streams</i> pages: it waits for them as it proceeds, instead of collecting them all in
-   * memory.
+   * The range size above which pages are <i>streamed</i>: the command waits for them as it
+   * proceeds, instead of collecting them all in memory. Only a command that has exceeded the
+   * ordinary memory limits and was restarted with higher ones ({@code JobLimits.isLarge}) streams.
    */
   private static final long MIN_STREAMED_BYTES = 2 << 20;
 
@@ -125,7 +126,7 @@ final class TreeWalk {
                       (double) tree.bytes() * (Math.min(to, tree.size()) - from) / tree.size())
                   > MIN_STREAMED_BYTES;
       if (streaming && tree.store.hasMissingPages()) {
-        return; // the ranks may be estimates, and the command will be rerun
+        return; // ranks computed without those pages are estimates, and the command will be rerun
       }
       walk(tree.root(), 0);
     }

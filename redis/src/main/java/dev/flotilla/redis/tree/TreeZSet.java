@@ -8,8 +8,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Redis sorted set, stored in two B+trees: one maps members to scores, and the other orders the
- * members by score. No score is NaN.
+ * A Redis sorted set, stored in two B+trees: {@code members} maps members to scores, and the
+ * inherited {@code tree} orders the members by score. No score is NaN. Pages are fetched on demand:
+ * a lookup that reaches an unloaded page requests it and finds nothing, and the command is rerun
+ * later.
  */
 public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   /**
@@ -98,6 +100,9 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
     return path.rank() + (orEqual && path.found ? 1 : 0);
   }
 
+  /**
+   * Removes a range of ranks, by rebuilding the set from the remaining members if that is cheaper.
+   */
   public void removeRange(long from, long to) {
     long end = Math.min(to, size());
     if (!rebuildWithout(from, end)) {

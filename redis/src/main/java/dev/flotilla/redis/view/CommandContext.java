@@ -32,7 +32,7 @@ public interface CommandContext extends KeyView {
   /** Selects a database for the rest of the MULTI or script. */
   void select(int database);
 
-  /** Reports the current revisions of these keys to the connection's session, for WATCH. */
+  /** Records the current revisions of these keys for the connection, as WATCH requires. */
   void watch(List<ByteString> keys);
 
   /**
@@ -67,7 +67,8 @@ public interface CommandContext extends KeyView {
   }
 
   /**
-   * Returns the clock of the key's Raft group, which determines when the key's hash fields expire.
+   * Returns the current time of the key's own Raft group, which determines when the key's hash
+   * fields expire. {@link #now} may come from another group's clock.
    */
   long clockOf(ByteString key);
 
@@ -139,7 +140,10 @@ public interface CommandContext extends KeyView {
   /** Returns the client's user name, or an empty string if it has not authenticated. */
   String user();
 
-  /** Returns whether scripts must run without being stored, for example because a disk is full. */
+  /**
+   * Returns whether scripts must run without being stored in the cluster for later EVALSHA calls,
+   * for example because a disk is full.
+   */
   boolean storesNoScripts();
 
   /** Lets the running script add data although a disk is nearly full. */
@@ -204,8 +208,8 @@ public interface CommandContext extends KeyView {
   long publish(ByteString channel, ByteString message, boolean isSharded);
 
   /**
-   * Adds a keyspace notification for a key that the command modifies, after the event that is
-   * declared for the command in the command table.
+   * Adds a keyspace notification for a key that the command modifies. If the command was registered
+   * with a default event, this one follows it.
    */
   void notifyKeyEvent(ByteString key, KeyEvent event);
 

@@ -16,8 +16,8 @@ public record Item(KeyType type, ByteString value, long expiresAtMillis) {
   /**
    * Creates an item from a record that was read from the cluster.
    *
-   * @param effectiveExpiryMillis the record's effective expiration time, which for a hash may be
-   *     that of its last field
+   * @param effectiveExpiryMillis when the record disappears: at the key's own expiration time, or
+   *     earlier if all fields of a hash expire before that
    */
   public static Item ofStored(ValueType type, ByteString value, long effectiveExpiryMillis) {
     return new Item(
@@ -25,8 +25,8 @@ public record Item(KeyType type, ByteString value, long expiresAtMillis) {
   }
 
   /**
-   * Returns the field expiry header as the cluster stores it, or null unless this is a hash with
-   * expiring fields.
+   * Returns the summary of field expiration times with which a hash's stored value begins, or null
+   * unless this is a hash with expiring fields.
    */
   public @Nullable FieldExpiry fieldExpiry() {
     FieldExpiry fields = FieldExpiry.of(type.storedType(), value);

@@ -82,7 +82,7 @@ public enum KeyType {
 
   /**
    * A stream's auxiliary trees: consumer groups, consumers, consumer names, pending entries by ID,
-   * pending entries by consumer, and destroyed groups.
+   * pending entries by consumer, and destroyed groups whose data has yet to be removed.
    */
   private static final List<TreeSchema> CONSUMER_GROUP_TREES =
       List.of(

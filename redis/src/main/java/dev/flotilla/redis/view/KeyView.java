@@ -83,7 +83,7 @@ public interface KeyView {
 
   /**
    * Returns the version of a part that has the given stamp in its bytes 1 to 8, big-endian. The
-   * part may come from the page cache.
+   * part may come from the balancer's cache of pages.
    *
    * @return the part, or null if it is not loaded yet
    * @throws StaleRead if the part is absent or has another stamp
@@ -116,7 +116,10 @@ public interface KeyView {
   /** Returns a random stamp for a page that is being written. Stamps differ between runs. */
   long newStamp();
 
-  /** Returns the cluster's time in epoch milliseconds, which is constant during a run. */
+  /**
+   * Returns the current time in epoch milliseconds, as reported by the Raft groups rather than by
+   * this machine. The time is constant during a run.
+   */
   long now();
 
   default JobLimits limits() {

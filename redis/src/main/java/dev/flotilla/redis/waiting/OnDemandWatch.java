@@ -15,9 +15,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on a key range that opens on demand, reopens after failures, and stays open for some
- * seconds after its last use, because the workers of a busy task queue soon block again. This class
- * is confined to the engine loop (the one event loop that owns blocked commands and subscriptions).
+ * A watch on a key range, which reports writes to blocked Redis commands (such as BLPOP) and to
+ * subscribers. The watch opens on demand, reopens after failures, and stays open for some seconds
+ * after its last use, because the workers of a busy task queue soon block again. This class is
+ * confined to the engine loop (the one event loop that owns blocked commands and subscriptions).
  */
 public final class OnDemandWatch {
   private static final long TICK_NANOS = TimeUnit.SECONDS.toNanos(1);

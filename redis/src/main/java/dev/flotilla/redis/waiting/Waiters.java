@@ -59,7 +59,10 @@ public final class Waiters {
   private final NavigableSet<Waiter> woken = new TreeSet<>(WaitingGroup.BY_ARRIVAL);
   private long lastTicket;
 
-  /** The ticket up to which the watch may have missed changes. */
+  /**
+   * The ticket at which {@link #watch}, which reports writes from the whole cluster, last became
+   * live. Earlier changes may have been missed.
+   */
   private long watchStartTicket;
 
   /**

@@ -52,8 +52,9 @@ interface Bounds {
   private static Bounds between(ToLongFunction<TreeZSet> from, ToLongFunction<TreeZSet> to) {
     return set -> {
       IndexRange range = IndexRange.between(from.applyAsLong(set), to.applyAsLong(set));
-      // If a B+tree page was not loaded, the ranks are estimates, and the command will be rerun. An
-      // estimated range would fetch unneeded pages, or appear too large for a reply.
+      // A sorted set's B+tree pages are fetched on demand. If one was missing, the ranks are
+      // estimates, and the command will be rerun once it arrives. An estimated range would fetch
+      // unneeded pages, or appear too large for a reply.
       return set.hasMissingPages() ? IndexRange.EMPTY : range;
     };
   }

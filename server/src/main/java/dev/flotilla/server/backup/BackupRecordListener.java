@@ -41,9 +41,10 @@ final class BackupRecordListener implements Consumer<MetaCopy> {
     record
         .getTargetsMap()
         .forEach((name, target) -> {
-          // The process that writes to a target regularly renews its lease in the record. Extend
-          // the retention only for targets that changed, so that one process's renewals do not
-          // retain the log for another that has died.
+          // The process that writes to a target holds a lease in the record, and each renewal
+          // changes the target's entry. Log retention expires unless extended. Extend it only for
+          // targets that changed, so that one process's renewals do not retain the log for another
+          // that has died.
           if (!target.equals(
               previous.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()))) {
             node.keepLog(name, target.getProgress().getArchivedMap(), target.getKeepLogMillis());

@@ -35,8 +35,9 @@ import java.util.function.Supplier;
 /**
  * The gRPC service that a node offers to backup agents (the processes that take backups). The
  * service provides checkpoints, Raft log entries and consistent cuts (one log position per group).
- * It also reads and updates the <i>backup record</i>, in which the metadata group stores the lease
- * and progress of each target (backup storage location).
+ * It also reads and updates the <i>backup record</i>, in which the metadata group stores, for each
+ * target (backup storage location), its progress and a lease that lets one agent write there. Only
+ * that group's leader serves cuts and the record, through {@link MetaBackups}.
  */
 final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   /**

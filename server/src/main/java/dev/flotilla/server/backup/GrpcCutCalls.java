@@ -28,7 +28,10 @@ import java.util.function.BiConsumer;
 final class GrpcCutCalls implements CutCalls, AutoCloseable {
   private static final Duration HOLD_TIMEOUT = Duration.ofSeconds(2);
 
-  /** The timeout of a release call, which is longer than a leader waits for its quorum. */
+  /**
+   * The timeout of a release call. During the call, each leader on the node confirms its log
+   * position with a quorum, and this timeout exceeds that wait.
+   */
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(4);
 
   private final Network network;

@@ -23,7 +23,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * The backup operations that a node serves while it leads the metadata group ({@code meta}). The
  * node coordinates consistent cuts (one log position per Raft group), and reads and updates the
- * <i>backup record</i>, which stores the lease and progress of each backup storage location.
+ * <i>backup record</i>. For each backup storage location, the record stores its progress and a
+ * lease that makes one process its only writer.
  */
 final class MetaBackups implements AutoCloseable {
   /**

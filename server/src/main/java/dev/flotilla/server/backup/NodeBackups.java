@@ -26,8 +26,8 @@ import java.util.function.Supplier;
 public final class NodeBackups implements AutoCloseable {
 
   /**
-   * The multiple of the disk reserve at which checkpoints are released, so that this happens well
-   * before the node rejects writes.
+   * Checkpoints are released when free disk space falls below this multiple of the amount at which
+   * the node rejects writes.
    */
   private static final int RESERVE_FACTOR = 2;
 

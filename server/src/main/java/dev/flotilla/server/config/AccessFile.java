@@ -72,8 +72,8 @@ public final class AccessFile implements AccessSource, AutoCloseable {
   private synchronized void reload() throws IOException {
     refresh();
     if (!lastError.isEmpty()) {
-      // Omit the error's text: it may quote the file, and this message appears in the status, whose
-      // readers must not see the file.
+      // Omit the error's text: it may quote the file, and the cluster status shows failures of
+      // periodic tasks to users who must not see the file.
       throw new IOException(file + " cannot be used, so the earlier rules still hold");
     }
   }

@@ -284,6 +284,10 @@ public record ClusterDocument(
     return List.copyOf(ids);
   }
 
+  /**
+   * Returns the node's HTTP endpoint. By default its port is as far from the gRPC port as in a
+   * single-machine cluster ({@link LocalLayout}).
+   */
   private static Endpoint http(NodeEntry node) {
     if (node.http != null) {
       return node.http;

@@ -97,6 +97,7 @@ public final class ConfiguredBalancers {
           "Use up to 63 letters, digits, dots, dashes and underscores.");
     }
     String listed = listedName(read, name, overrides, isLocal);
+    // withPortsOf() redirects the port overrides to a listed balancer, or drops them if given null.
     Overrides effective = listed == null ? overrides : overrides.withPortsOf(listed);
     ClusterConfig config = read.apply(effective);
     Balancer section = config.balancer();

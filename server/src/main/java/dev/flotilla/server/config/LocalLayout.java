@@ -131,7 +131,8 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   /**
    * Returns the configuration of a new cluster that waits for a backup to be restored into it.
    *
-   * @param keyspaces the names of the backup's etcd keyspaces, each of which needs an MVCC group
+   * @param keyspaces the names of the backup's etcd keyspaces (independent etcd-style stores), each
+   *     of which needs an MVCC group
    */
   public ClusterConfig configForRestore(String clusterId, Path directory, List<String> keyspaces) {
     ClusterConfig plain = config(clusterId, directory);
@@ -192,7 +193,11 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         stored.tuning());
   }
 
-  /** Shifts the ports of a node that joined later, provided that both of them are on 127.0.0.1. */
+  /**
+   * Shifts the ports of a node that joined later, provided that both of them are on 127.0.0.1. The
+   * node keeps its other settings, such as {@code joins} (the groups that it hosts without being an
+   * initial member).
+   */
   private static Node shiftPorts(Node node, int portOffset) {
     if (portOffset == 0 || !isLocal(node.grpc()) || !isLocal(node.http())) {
       return node;
@@ -249,7 +254,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
   /**
    * Returns the default Redis address of a local balancer with the given HTTP port, or empty if
    * that would be a privileged port. The address is not written to the cluster file, because
-   * additional balancers read the same file and earlier releases reject the key.
+   * additional balancers read the same file and earlier releases reject a Redis setting in it.
    */
   public static Optional<Endpoint> defaultRedisEndpoint(int httpPort) {
     int port = REDIS_PORT + httpPort - BALANCER_PORT;

@@ -47,7 +47,8 @@ public final class Overrides {
 
   /**
    * The paths whose overrides other processes inherit. The pattern excludes a process's own
-   * certificate, and the settings that open a port or bootstrap a group.
+   * certificate, and the settings that would make the inheriting process open a port or bootstrap a
+   * group.
    */
   private static final Pattern INHERITABLE_PATHS =
       Pattern.compile("cluster|data-dir|(nodes|groups)\\..*|tls(\\.(?!certificate|key).*)?");
@@ -169,7 +170,8 @@ public final class Overrides {
 
   /**
    * Returns a copy in which the port overrides of the {@code balancer} section apply to the named
-   * entry of the {@code balancers} list, or are dropped if the name is null.
+   * entry of the {@code balancers} list, or are dropped if the name is null. The section configures
+   * a single balancer, whereas the list describes several by name.
    */
   Overrides withPortsOf(@Nullable String balancerName) {
     Map<String, String> newFlags = new LinkedHashMap<>(flags);

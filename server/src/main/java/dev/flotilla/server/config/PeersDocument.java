@@ -12,7 +12,11 @@ import org.jspecify.annotations.Nullable;
  * The schema of a simplified cluster file, {@code {"peers":[{"id":0,"address":"127.0.0.1:8080"},
  * …]}}, which describes a single group with peer ids starting at 0 or 1. Each {@code address} is a
  * node's HTTP port, which also accepts one-line text commands. If any peer has an {@code http} key,
- * each {@code address} is the node's gRPC port instead.
+ * each {@code address} is the node's gRPC port instead. {@link Setting} declares a key's default
+ * and bounds.
+ *
+ * @param admin from where nodes accept administrative commands without a certificate
+ * @param insecure whether non-loopback addresses are allowed without TLS
  */
 public record PeersDocument(
     List<Peer> peers,
@@ -58,8 +62,9 @@ public record PeersDocument(
     }
 
     /**
-     * Returns the gRPC address. The default is the HTTP port minus the offset that {@code flotilla
-     * up} uses between the two ports, or plus the offset if the result would be below 1024.
+     * Returns the gRPC address. The default is the HTTP port minus the offset that a single-machine
+     * cluster ({@link LocalLayout}) uses between the two ports, or plus the offset if the result
+     * would be below 1024.
      */
     HostPort grpcAddress() {
       int offset = LocalLayout.HTTP_PORT - LocalLayout.GRPC_PORT;

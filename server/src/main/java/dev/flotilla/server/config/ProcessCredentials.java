@@ -53,7 +53,10 @@ public final class ProcessCredentials {
     }
   }
 
-  /** Loads a named balancer's own certificate, or the shared one if only that exists. */
+  /**
+   * Loads a named balancer's own certificate, or the certificate that all balancers may share if
+   * only that exists.
+   */
   public static @Nullable Credentials loadBalancer(ClusterConfig config) {
     String name = config.balancer().name();
     ClusterConfig.Tls tls = config.security().tls();

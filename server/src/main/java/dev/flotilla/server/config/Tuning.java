@@ -21,7 +21,10 @@ public record Tuning(
     Timings timings, Limits limits, Reads reads, @Nullable PlacementSection placement) {
   public static final Tuning DEFAULT = ClusterYaml.defaults(Tuning.class);
 
-  /** An upper bound on the size of a command's client session, condition and framing. */
+  /**
+   * An upper bound on the size of a command's fields besides key and value: its id for
+   * deduplicating retries, its write condition and its framing.
+   */
   private static final int COMMAND_OVERHEAD_BYTES = 12 << 10;
 
   /**

@@ -145,8 +145,8 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
   }
 
   /**
-   * Converts a group to its configuration form. A layout has no weights, so a group that is not in
-   * the file gets the default weight.
+   * Converts a group to its configuration form. A layout has no weights (the groups' relative
+   * shares of the slots), so a group that is not in the file gets the default weight.
    */
   private static ClusterConfig.Group toConfigGroup(ClusterConfig file, GroupView group) {
     int weight =

@@ -48,7 +48,7 @@ public final class FileLayout {
 
   /**
    * Returns the initial state for a cluster whose data is upgraded or restored. The value size
-   * limit is raised only if the file sets it explicitly.
+   * limit exceeds that of {@link KvSettings#DEFAULT} only if the file sets it explicitly.
    */
   public static InitialClusterState initialStateForExistingData(ClusterConfig config) {
     Tuning.Limits limits = config.tuning().limits();
@@ -83,7 +83,8 @@ public final class FileLayout {
 
   /**
    * Returns the state machines' settings at bootstrap: the size limits, and the default retention
-   * of the client sessions that deduplicate retries. A configured limit below {@link
+   * of the client sessions that deduplicate retries (a window of responses, their TTL, and a
+   * "retired" period after it in which late retries are rejected). A configured limit below {@link
    * KvSettings#DEFAULT} is enforced only by the balancer, so that it can be raised later.
    */
   public static Settings settings(Tuning tuning) {

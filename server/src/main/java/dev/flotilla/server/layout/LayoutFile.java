@@ -37,8 +37,8 @@ public final class LayoutFile {
   private LayoutFile() {}
 
   /**
-   * Reads the cached state, or returns empty if the file is missing or corrupt. The caller need not
-   * hold the directory's lock.
+   * Reads the cached state, or returns empty if the file is missing or corrupt. May be called while
+   * another process is using the directory.
    */
   public static Optional<ClusterState> read(Path directory) {
     Path file = directory.resolve(NAME);

@@ -21,9 +21,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks a node's latest view of the cluster state (groups, nodes and slots). This class receives
- * copies of the metadata group's keys, ignores stale ones, persists the state in the {@link
- * LayoutFile}, and notifies a listener. It is thread-safe, and writes to disk on a dedicated
+ * Tracks a node's latest view of the cluster state (its layout of groups, nodes and slots). This
+ * class receives copies of the metadata group's keys, ignores stale ones, persists the state in the
+ * {@link LayoutFile}, and notifies a listener. It is thread-safe, and writes to disk on a dedicated
  * thread.
  *
  * <p>A state is persisted before the node acts on it, so that a restart finds every group that the
@@ -199,7 +199,10 @@ public final class LayoutTracker implements AutoCloseable {
     var _ = executor.schedule(task, DELAY_MILLIS, TimeUnit.MILLISECONDS);
   }
 
-  /** Flushes any pending write and waits for it, because the data directory is unlocked next. */
+  /**
+   * Flushes any pending write and waits for it, because a stopping node releases the lock on its
+   * data directory next.
+   */
   @Override
   public void close() {
     executor.execute(() -> {

@@ -14,8 +14,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Writes the initial cluster state to the metadata group, unless the group already has a state. The
- * returned futures complete with whether the state was written.
+ * Writes the initial cluster state to the metadata group (an etcd-style store of the cluster's
+ * configuration), unless the group already has a state. The returned futures complete with whether
+ * the state was written.
  */
 public final class MetaBootstrap {
   /**

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
     implements CallRules {
-  /** The keys that describe the groups, nodes and slots, which any client may read. */
+  /** The keys that describe the layout (the groups, nodes and slots), which any client may read. */
   private static final KeyInterval LAYOUT_KEYS =
       KeyInterval.ofPrefix(ByteString.copyFromUtf8(StateKeys.PREFIX));
 
@@ -38,9 +38,10 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
 
   /**
-   * The read with which a release 0.1 client probes for a leader. The probe is let through, because
-   * the client would discard the rejection message and report only that there is no leader. The
-   * client's real reads differ by including a size limit.
+   * The read with which a release 0.1 client probes for a leader. Such clients are rejected once
+   * slots can migrate, but the probe is let through, because the client would discard the rejection
+   * message and report only that there is no leader. The client's real reads differ by including a
+   * size limit.
    */
   private static final ByteString LEGACY_LEADER_PROBE =
       dev.flotilla.proto.kv.v1.Query.newBuilder()
@@ -56,6 +57,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
       return "this cluster moves slots between its groups, which the client of Flotilla 0.1 cannot"
           + " follow: update the jar to 0.2.0 or later";
     }
+    // A privileged caller is a node, a balancer or an operator, or anyone if TLS is off.
     if (privileged
         || request.getGroup() != metaGroupId
         || (request.hasQuery() && readsLayoutOnly(request.getQuery()))) {

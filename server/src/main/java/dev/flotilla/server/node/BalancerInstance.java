@@ -79,6 +79,7 @@ public final class BalancerInstance implements AutoCloseable {
   public static BalancerInstance start(
       ClusterConfig config, DashboardOptions dashboard, @Nullable Network network)
       throws IOException {
+    // The memory and cores that are available to this process.
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
       LOG.info("event=process-sized {}", size.describe());
@@ -186,7 +187,8 @@ public final class BalancerInstance implements AutoCloseable {
 
   /**
    * Returns the options of the Redis ports, or null if there are none. With "legacy info", INFO
-   * reports memory and keys as release 0.5 did.
+   * reports memory and keys as release 0.5 did. "Sentinel anonymous" lets clients without a token
+   * query the Redis Sentinel port.
    */
   private static @Nullable RedisOptions redis(
       ClusterConfig config, @Nullable Credentials credentials) {

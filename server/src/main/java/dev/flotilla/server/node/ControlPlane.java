@@ -107,7 +107,12 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   // Confined to the serial executor's thread.
   private Map<Integer, String> addresses = Map.of();
 
-  /** The driver's router. Created lazily, because most nodes never lead the metadata group. */
+  /**
+   * The driver's separate router, whose commands are marked as coming from the control plane
+   * ({@code forControl}). The other router sends ordinary client requests, which are just not
+   * counted as an application's ({@code forInternal}). Created lazily, because most nodes never
+   * lead the metadata group.
+   */
   private @Nullable Router driverRouter;
 
   private @Nullable GrpcConnections driverConnections;
@@ -337,8 +342,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   }
 
   /**
-   * Bootstraps the empty metadata group. The node's cached state is preferred to the cluster file,
-   * because it is more recent if the group has lost its data.
+   * Bootstraps the empty metadata group. The node's cached state is preferred to the cluster's
+   * configuration file, because it is more recent if the group has lost its data.
    */
   @Override
   public CompletableFuture<?> bootstrapClusterState() {

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Detects from a connection's first line whether it uses HTTP or the {@linkplain LineProtocol line
- * protocol}. Runs on the event loop.
+ * protocol} (one-line SET, GET and DELETE commands). Runs on the event loop.
  */
 final class FirstLineDecoder extends ByteToMessageDecoder {
   /**

@@ -10,9 +10,10 @@ import java.util.function.LongSupplier;
 
 /**
  * Filters the updates from the metadata group, so that a node never acts on those of another
- * generation. A generation is one history of the cluster; restoring a backup starts a new one. A
- * node with data from before the restore would otherwise register in the restored cluster, and
- * delete replicas that may hold the last copy of lost writes.
+ * generation. A generation is one history of the cluster; restoring a backup starts a new one, and
+ * a cluster that was never restored has generation 0. A node with data from before the restore
+ * would otherwise register in the restored cluster, and delete replicas that may hold the last copy
+ * of lost writes.
  *
  * @param storedVersions the versions recorded in the node's data directory, including its
  *     generation, which only a node without data may change

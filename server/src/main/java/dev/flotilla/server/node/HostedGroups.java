@@ -30,7 +30,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Determines which replicas a node opens at startup, and builds the {@link ReplicaSpec} with which
  * each replica is opened. A group's <em>founders</em> are its initial voters, and the
- * <em>layout</em> is the cluster's groups, nodes and slots.
+ * <em>layout</em> is the cluster's groups, nodes and slots. The <em>cluster file</em> is the static
+ * configuration, whereas the cluster state comes from the metadata group.
  */
 public final class HostedGroups {
   private static final Logger LOG = LoggerFactory.getLogger(HostedGroups.class);

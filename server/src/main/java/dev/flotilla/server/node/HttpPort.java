@@ -218,7 +218,8 @@ final class HttpPort implements AutoCloseable {
         write(connection, LineProtocol.tooManyRequests());
       } else if (waiting.remove(connection)) {
         beginRequest(connection);
-        // Encode on the event loop, so that a large value does not block the node's thread.
+        // Encode on this port's event loop, so that a large value does not block the Raft node's
+        // thread that delivers the result.
         commands
             .execute(line, () -> tryAcquireLargeBuffer(connection))
             .thenAcceptAsync(response -> write(connection, response), connection.eventLoop());

@@ -71,8 +71,8 @@ record MetricsPage(
   }
 
   /**
-   * Adds a histogram and appends {@code _duration_seconds} to its name. The node's buckets are
-   * exported directly, because Micrometer's own timers would measure everything a second time.
+   * Adds a histogram and appends {@code _duration_seconds} to its name. The buckets of {@code stat}
+   * are exported directly, because Micrometer's own timers would measure everything a second time.
    */
   void timer(String name, String help, DurationStat stat) {
     ClassicHistogramBuckets.Builder buckets = ClassicHistogramBuckets.builder();

@@ -45,7 +45,8 @@ public final class NodeHttp implements AutoCloseable {
   private static final long STATUS_TIMEOUT_MILLIS = 2_000;
 
   /**
-   * The timeout for a status that includes the state hash, which requires reading the whole state.
+   * The timeout for a status that includes a hash of each replica's state, which requires reading
+   * the whole state.
    */
   private static final long HASH_TIMEOUT_MILLIS = 30_000;
 
@@ -273,6 +274,10 @@ public final class NodeHttp implements AutoCloseable {
         .anyMatch(known -> known.getId() == self.id() && !known.getRemoved());
   }
 
+  /**
+   * Returns why the replica is not ready, or an empty string. {@code REPLACED} means that the
+   * group's membership records another replica of this node, as after a lost disk.
+   */
   private static String notReadyReason(ReplicaStatus replica) {
     if (replica.getRole() == Role.ROLE_FAILED) {
       return "stopped itself: " + replica.getFailure();

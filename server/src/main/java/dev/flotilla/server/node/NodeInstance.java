@@ -140,6 +140,7 @@ public final class NodeInstance {
           cleanup.add(
               new NodeBackups(
                   node.handler(), env, node.budget(), reserveBytes, layoutTracker::state));
+      // Serves "flotilla recover", which rebuilds groups that have lost their majority.
       recovery = cleanup.add(new RecoveryService(node, disk, layoutTracker::state));
       server =
           cleanup.add(

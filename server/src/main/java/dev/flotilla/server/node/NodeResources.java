@@ -69,6 +69,8 @@ public record NodeResources(
     if (size.memoryBytes() > 0) {
       LOG.info("event=process-sized {} {}", size.describe(), size.describeNode());
     }
+    // The layout is the assignment of groups to nodes, as last cached in the nodes' data
+    // directories.
     ClusterConfig lastKnown = CurrentLayout.lastKnown(config, nodes).config();
     CacheBudget caches = new CacheBudget(size.cacheBytes());
     int replicas = 0;
@@ -115,8 +117,9 @@ public record NodeResources(
   }
 
   /**
-   * Starts the space reclamation thread. The interval depends on the node id, so that a group's
-   * replicas rarely rewrite their files at the same time.
+   * Starts the thread that compacts RocksDB, both when enough records have been deleted and when a
+   * defragmentation was requested. The interval of the former depends on the node id, so that a
+   * group's replicas rarely rewrite their files at the same time.
    */
   private static ExecutorService reclaims(RocksDbResources engines, int node) {
     ScheduledExecutorService thread =

@@ -27,6 +27,7 @@ final class ProcessSampler {
    * Creates a sampler.
    *
    * @param cpuNanos supplies the process's cumulative CPU time, or -1 if that time is unknown
+   * @param environment provides the clock and the timer
    */
   ProcessSampler(
       LongSupplier cpuNanos, Supplier<OptionalLong> residentBytes, RouterEnvironment environment) {

@@ -11,8 +11,8 @@ final class QuiescencePolicy {
   private static final int MANY_GROUPS = 8;
 
   /**
-   * The longest keep-alive interval at which the cluster status cannot mistake an idle member for
-   * an unreachable one.
+   * The longest keep-alive interval at which status reports, which judge a member by the time since
+   * its last message, cannot mistake an idle member for an unreachable one.
    */
   private static final long MAX_KEEP_ALIVE_NANOS = 250_000_000L;
 

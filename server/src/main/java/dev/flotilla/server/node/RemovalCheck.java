@@ -36,6 +36,10 @@ record RemovalCheck(String cluster, int node, long incarnation) {
         .collect(Collectors.toMap(NodeSpec::getId, NodeSpec::getIncarnation));
   }
 
+  /**
+   * Returns whether a peer's layout (its view of the cluster's nodes and groups) lists this
+   * incarnation as removed.
+   */
   boolean isRemovedIn(ClusterLayout response) {
     return response.getClusterId().equals(cluster)
         && response.getNodesList().stream()

@@ -41,7 +41,8 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             "state", name(replica.getRole(), "ROLE_"),
             "membership", name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "standing",
-                // "standing" is a legacy alias of "membership".
+                // "membership" says whether the replica is a member, joining, replaced or removed;
+                // "standing" is its legacy alias.
                 name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "term", replica.getTerm(),
             "leader", nodeName(replica.getLeader()),

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
  *
  * @param incarnation the random id that was generated when the directory was created
  * @param level the versions recorded in the directory, such as its format and the feature level
- *     (the cluster-wide version that enables new formats)
+ *     (the cluster-wide version that enables new formats). Both use the numbers in {@link Levels}
  */
 public record NodeDirectory(long incarnation, NodeLevel level) {
   private static final Logger LOG = LoggerFactory.getLogger(NodeDirectory.class);

@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sequential specification of an append-only list, for the linearizability check. Each element
  * is appended by exactly one operation, and each read is a prefix of every later read. The rank, a
- * value that never decreases and that the search uses for pruning, is the list's length.
+ * value that never decreases and that the search for a linearization uses for pruning, is the
+ * list's length.
  */
 final class ListModel implements Model<List<String>> {
   @Override

@@ -26,7 +26,8 @@ sealed interface Model<S> permits RegisterModel, ListModel {
 
   /**
    * Returns the state's rank, a number that no operation decreases. A state cannot lead to a
-   * response of a lower rank, so the search prunes the state if such a response remains.
+   * response of a lower rank, so the search for a linearization prunes the state if such a response
+   * remains.
    */
   long rank(S state);
 

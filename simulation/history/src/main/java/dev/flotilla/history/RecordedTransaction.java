@@ -5,8 +5,8 @@ import java.util.Locale;
 import java.util.stream.Collectors;
 
 /**
- * A list-append transaction as its client observed it, including retries with the same sequence
- * number. A plain read or write is a transaction on one key.
+ * A list-append transaction as its client observed it, including retries that the cluster
+ * deduplicates. A plain read or write is a transaction on one key.
  *
  * <p>Flotilla's values are opaque, so a client appends by reading a list and writing the longer
  * list on the condition that the key has not changed. This is recorded as a {@link Read} and an

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
 public final class Recorder {
 
   /**
-   * Limits the cost of the linearizability check, which is exponential in the number of workers and
-   * grows with the operations per key.
+   * Limits the cost of the linearizability check, which is exponential in the number of workers
+   * (concurrent clients) and grows with the operations per key.
    */
   public record Bounds(int maxWorkers, int maxOperationsPerKey) {
     public static final Bounds DEFAULT = new Bounds(8, 400);

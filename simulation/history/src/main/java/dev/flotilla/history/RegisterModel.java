@@ -6,8 +6,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sequential specification of a single key with get, conditional put and delete, and increment,
  * for the linearizability check. A key's revision strictly increases with every write and delete,
- * so it serves as the rank by which the search prunes states. Revisions may have gaps, because the
- * keys of a slot share a counter.
+ * so it serves as the rank: the search for a linearization prunes a state whose rank is above that
+ * of a remaining response. Revisions may have gaps, because the keys of a slot share a counter.
  *
  * <p>After a write without a response, only a lower bound of the revision is known, until a later
  * response reveals the exact value. Tracking only the lower bound loses no precision: because gaps
@@ -143,6 +143,10 @@ final class RegisterModel implements Model<RegisterModel.State> {
     return observed == 0 ? UNRANKED : observed; // an absent key shows no revision
   }
 
+  /**
+   * Returns whether every continuation that is possible from {@code other} is also possible from
+   * {@code state}.
+   */
   @Override
   public boolean subsumes(State state, State other) {
     return Objects.equals(state.value(), other.value())

@@ -85,6 +85,8 @@ public final class SerializabilityChecker {
     final List<ObservedPrefix> observedPrefixes = new ArrayList<>();
     List<String> longest = List.of();
     int longestReader;
+
+    /** The key's reader that was invoked last, or -1 if there is none. */
     int lastReader = -1;
   }
 

@@ -39,7 +39,8 @@ public sealed interface Verdict {
    * The search reached its step limit. The history is undecided, and the run counts as failed.
    *
    * @param keys the undecided keys
-   * @param steps the number of search steps allowed per key in the search's last round
+   * @param steps the number of search steps allowed per key in the last attempt; undecided keys are
+   *     retried with growing limits
    */
   record BudgetExceeded(List<String> keys, long steps) implements Verdict {
     public BudgetExceeded {

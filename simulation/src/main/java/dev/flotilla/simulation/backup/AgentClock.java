@@ -35,6 +35,7 @@ public final class AgentClock implements Clock {
 
   @Override
   public long wallMillis() {
+    // A coverage mark counts how often the simulation runs reach a situation.
     world.coverage().hitIf(offsetMillis != 0, CoverageMark.AGENT_READ_A_WRONG_CLOCK);
     return HostClock.wallMillisAt(world.timeline().nowNanos()) + offsetMillis;
   }

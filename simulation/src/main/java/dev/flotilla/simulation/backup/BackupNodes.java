@@ -107,8 +107,8 @@ final class BackupNodes {
     @Override
     public CompletableFuture<Optional<HoldReply>> hold(
         int node, String address, HoldRequest request) {
-      // A request with a time limit of 0 holds back no writes. During any other, write at full
-      // speed.
+      // A hold request delays a leader's writes until the release or its time limit. Unless that
+      // limit is 0, write at full speed, to expose an inconsistent cut.
       if (request.getLimitMillis() > 0) {
         sequentialWriter.speedUp(maxSkewNanos * 3 / 2);
       }

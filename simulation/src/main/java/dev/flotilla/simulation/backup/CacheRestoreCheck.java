@@ -68,9 +68,11 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
   }
 
   /**
-   * Switches to a newly restored cluster, and checks that cached reads return its contents.
+   * Switches to a newly restored cluster, and checks that cached reads return its contents. Only
+   * sharded keys are cached, so writes to the etcd-compatible keyspace are skipped.
    *
-   * @param restored the sequence numbers of the writes that the new cluster contains
+   * @param writes the numbered writes that a simulated client made to the original cluster
+   * @param restored the numbers of the writes that the new cluster contains
    */
   void check(
       SlotTable slots, Map<Integer, StateMachine> machines, List<Write> writes, BitSet restored) {
@@ -134,6 +136,7 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
     throw new UnsupportedOperationException("a cache writes nothing");
   }
 
+  /** Returns the restored cluster's groups and slot table. */
   @Override
   public Layout layout() {
     return Objects.requireNonNull(layout);

@@ -75,8 +75,8 @@ final class CommittedLogs {
   }
 
   /**
-   * Returns a group's entries from the start of its log up to its position in a backup's consistent
-   * cut.
+   * Returns a group's entries from the start of its log up to {@code end}, its position in a
+   * backup's consistent cut (one log position per group).
    */
   List<CommittedEntry> upTo(CutGroup end) {
     List<CommittedEntry> log = logs.getOrDefault(end.getGroup(), List.of());

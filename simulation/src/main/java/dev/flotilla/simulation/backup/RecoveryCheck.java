@@ -35,6 +35,10 @@ public final class RecoveryCheck {
   private final World world;
   private final List<Consumer<List<Host>>> scheduledChecks = new ArrayList<>();
 
+  /**
+   * Creates a check that observes a {@link WriteChain}, a simulated client that makes sequential
+   * writes. {@link ChainReader} looks those up in a state machine.
+   */
   RecoveryCheck(World world, WriteChain sequentialWriter) {
     this.world = world;
     sequentialWriter.onAcked(this::onWriteAcked);

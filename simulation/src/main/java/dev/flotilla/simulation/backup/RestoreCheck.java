@@ -109,7 +109,8 @@ final class RestoreCheck {
     this.writes = writes;
     this.cache = world.hasReadCaches() ? new CacheRestoreCheck(world) : null;
     this.random = world.randomStream(22_003, 0);
-    // The restore uses the true time, which is behind the node clocks that faults have set ahead.
+    // The restore uses the simulation's true time. Injected faults may have set the nodes' clocks
+    // ahead of it.
     this.nowMicros = HostClock.wallMillisAt(world.timeline().nowNanos()) * 1_000;
   }
 
@@ -230,6 +231,7 @@ final class RestoreCheck {
                     write.isInEtcdKeyspace()
                         ? Topology.KEYSPACE
                         : state.slots().groupOf(Slots.of(write.key().toByteArray()))));
+    // ChainReader looks up each of the sequential writes in the group that owns its key.
     BitSet found = new BitSet();
     for (Write write : writes) {
       found.set(
@@ -306,6 +308,7 @@ final class RestoreCheck {
             IntStream.of(Topology.KEYSPACE, Topology.METADATA_GROUP))
         .forEach(group -> groups.put(group, new TreeSet<>(List.of(1))));
     Topology topology = new Topology(1, groups, 0);
+    // The layout lists all groups and their members. The ring groups are those that own slots.
     return new InitialClusterState(
             topology.layout(), topology.ringGroups(), KvSettings.DEFAULT.toProto(), List.of())
         .state();

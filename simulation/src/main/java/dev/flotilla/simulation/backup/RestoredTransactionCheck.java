@@ -22,10 +22,11 @@ import java.util.function.IntFunction;
 
 /**
  * Checks that a cluster restored from a consistent cut (one log position per group) has no locks,
- * and contains each transaction of the bank workload completely or not at all. Atomicity must still
- * hold after coordinators that outlived the restore send their Commit to the transaction's primary
- * slot ("anchor" on the wire).
+ * and contains each transaction of a simulated bank (transfers that preserve the total balance)
+ * completely or not at all. Atomicity must still hold after two-phase commit coordinators that
+ * outlived the restore send their Commit to the transaction's primary slot ("anchor" on the wire).
  *
+ * @param marks counts the situations that the simulation has covered
  * @param owner maps a slot to the state machine of its restored group
  */
 record RestoredTransactionCheck(

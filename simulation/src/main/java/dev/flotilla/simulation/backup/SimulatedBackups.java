@@ -36,7 +36,10 @@ import org.jspecify.annotations.Nullable;
 public final class SimulatedBackups {
   private static final long RESTART_NANOS = 300_000_000L;
 
-  /** The time limit for the archive to catch up after the cluster has converged. */
+  /**
+   * The time limit for the archive (the target's contents) to catch up once the cluster has
+   * converged, that is, recovered from all injected faults.
+   */
   private static final long CATCH_UP_NANOS = 15_000_000_000L;
 
   private static final long POLL_NANOS = 100_000_000L;

@@ -51,10 +51,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated cluster as seen by the agent (the backup process), which reads logs, checkpoints
- * and consistent cuts (one log position per group) over the last balancer's network links. Replaces
- * the gRPC adapter, but locates replicas directly, and keeps the backup record (the writer's lease
- * and progress for each target, or storage location) in a field instead of the metadata group. A
- * cut's label is the metadata group's time at the cut.
+ * and consistent cuts (one log position per group). This class replaces the agent's gRPC client: it
+ * borrows one simulated balancer's network links, and locates replicas directly. A cut's label is
+ * its time on the metadata group's replicated clock.
+ *
+ * <p>An agent needs a lease to write to a target (backup storage location). The backup record holds
+ * each target's lease and progress. This class keeps that record in a field instead of the metadata
+ * group.
  */
 final class SimulatedSource implements ClusterSource {
   private static final long CALL_TIMEOUT_NANOS = 1_200_000_000L;
@@ -133,7 +136,8 @@ final class SimulatedSource implements ClusterSource {
 
   @Override
   public WriterLease acquireWriterLease(String target, String name, Duration ttl) {
-    // There is only one agent, so it can use the same writer token after every restart.
+    // The token identifies the lease's holder. There is only one agent, so it can use the same
+    // token after every restart.
     UpdateRecordRequest.Builder request =
         UpdateRecordRequest.newBuilder()
             .setTarget(target)
@@ -297,6 +301,7 @@ final class SimulatedSource implements ClusterSource {
       return description;
     }
 
+    /** Converts a part (a byte range of a checkpoint file) to its wire form. */
     private FileRange range(Part part) {
       return FileRange.newBuilder()
           .setCheckpoint(description.getId())

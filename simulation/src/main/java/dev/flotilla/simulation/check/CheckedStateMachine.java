@@ -61,16 +61,16 @@ record CheckedStateMachine(
       for (int i = 0; i < entries.size(); i++) {
         checker.onApplied(node, entries.get(i), results.get(i));
       }
-      // Checking the quotas' usage counters takes a full scan, which would be too slow after every
-      // client write. A wrong count persists, so a later scan still finds it.
+      // Checking the storage quotas' usage counters takes a full scan, which would be too slow
+      // after every client write. A wrong count persists, so a later scan still finds it.
       if (entries.stream().anyMatch(entry -> !entry.fromClients())) {
         QuotaChecks.requireCorrectUsage(machine, "n" + node + " at " + machine.applied());
       }
       if (entries.stream().anyMatch(entry -> entry.index() % ENTRIES_PER_KEY_COUNT_AUDIT == 0)) {
         StateAudits.requireCorrectKeyCounts(machine, "n" + node + " at " + machine.applied());
-        // A multi-step transaction stages a Redis collection's B+tree pages before it commits.
-        // Those pages are gone by the end of a run, so the audit for orphaned pages must also
-        // happen during the run.
+        // A transaction that spans several log entries stages (stores in advance) a Redis
+        // collection's B+tree pages before it commits. Those pages are gone by the end of a run, so
+        // the audit for orphaned pages must also happen during the run.
         if (machine instanceof KvStateMachine
             && world.coverage().count(CoverageMark.NEW_PAGES_STAGED) > 0) {
           StateAudits.requireConsistent(machine, "n" + node + " at " + machine.applied());
@@ -182,6 +182,9 @@ record CheckedStateMachine(
     });
   }
 
+  /**
+   * Returns whether the command only shrinks the state, and so is accepted on a nearly full disk.
+   */
   @Override
   public boolean freesSpace(byte[] command) {
     return machine.freesSpace(command);

@@ -26,8 +26,9 @@ import java.util.Objects;
  */
 public record HealthChecker(World world, NodeConditions conditions) {
   /**
-   * How long before a node is marked degraded the causing fault may have occurred. A health score
-   * covers a sliding window, and must then stay bad for a while.
+   * How long before a node is marked degraded the causing fault may have occurred. A node's
+   * performance is scored over a sliding window, and the score must stay bad for a while before the
+   * node is marked.
    */
   private static final long FAULT_LOOKBACK_NANOS =
       PlacementLimits.HEALTH.window().plus(PlacementLimits.DEGRADED_AFTER).plusSeconds(2).toNanos();
@@ -101,6 +102,8 @@ public record HealthChecker(World world, NodeConditions conditions) {
   /**
    * Checks that at most a minority of each group is degraded. Skips a group whose membership is
    * changing, because it may have gained a degraded voter after the decision to mark this node.
+   * Such a group's spec (desired state) has a replica relocation, or refers to another membership's
+   * log index.
    */
   private static void checkMinority(int node, ClusterState before, ClusterState after) {
     for (GroupSpec spec : after.groupSpecs().values()) {

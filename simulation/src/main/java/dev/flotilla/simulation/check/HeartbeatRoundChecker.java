@@ -55,7 +55,11 @@ final class HeartbeatRoundChecker {
     return inTerm == term ? lastRound : 0;
   }
 
-  /** Checks a linearizable read that is served without a lease. */
+  /**
+   * Checks a linearizable read that is served without a lease.
+   *
+   * @param arrival the leader's term, membership and last sent round when the read arrived
+   */
   void checkRead(ReadArrival arrival, int self, CoreStatus status) {
     if (arrival.term() != term
         || arrival.term() != status.term()

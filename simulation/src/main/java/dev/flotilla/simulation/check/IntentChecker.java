@@ -58,7 +58,7 @@ final class IntentChecker {
 
     /**
      * The keys of all Lock steps for this header. A key that was not granted may have a queued
-     * intent.
+     * intent, which waits for the key's current lock to end.
      */
     final Set<ByteString> requested = new LinkedHashSet<>();
 
@@ -85,6 +85,8 @@ final class IntentChecker {
   }
 
   private final CoverageMarks marks;
+
+  /** Checks that only a slot's owner serves the slot. */
   private final SlotOwnership slotOwnership;
 
   /**
@@ -143,7 +145,8 @@ final class IntentChecker {
         header.leaseUntilMillis = step.clockMillis() + large.getLeaseMillis();
       }
     }
-    // As in wait-die, the younger of two conflicting attempts must abort.
+    // As in wait-die, the younger of two conflicting large transactions must abort. Their ballots
+    // are equal, so their start times decide.
     marks.hitIf(step.result().getMustAbort(), CoverageMark.YOUNGER_ATTEMPT_DIED);
     for (int i = 0; i < large.getOpsCount(); i++) {
       ByteString key = CommandOperation.of(large.getOps(i)).key(large.getOps(i));

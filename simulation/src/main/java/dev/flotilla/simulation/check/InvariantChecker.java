@@ -40,7 +40,8 @@ import java.util.function.IntPredicate;
  * is one iteration of a node's thread, a roll call is a balancer's ReadIndex-style quorum check,
  * and an incarnation is a replica's random id, which changes when its disk is lost. A log's base is
  * its compaction point, bulk messages transfer snapshots, and a host is damaged from the loss or
- * corruption of its disk until it has rejoined its groups.
+ * corruption of its disk until it has rejoined its groups. Coverage marks count the situations that
+ * a run has reached.
  */
 public final class InvariantChecker implements RunObserver {
   /**
@@ -49,7 +50,10 @@ public final class InvariantChecker implements RunObserver {
    */
   private static final long CLOCK_TOLERANCE_MILLIS = 60_000;
 
-  /** Sampling rate (1 in N) for checks of the durable disk image, which are expensive. */
+  /**
+   * Sampling rate (1 in N) for checks of a disk's durable image (what would survive a power loss),
+   * which are expensive.
+   */
   private static final int IMAGE_SAMPLE_RATE = 40;
 
   private static final int PASSES_PER_BOUNDS_CHECK = 500;

@@ -64,8 +64,8 @@ public final class KeyHistory {
   private final SortedMap<ByteString, List<Change>> byKey = new TreeMap<>(RangeOrder.BYTES);
 
   /**
-   * The writes of committed transactions that are still stored in their locks and not yet applied,
-   * by key.
+   * The writes of committed two-phase transactions that their groups have prepared but not yet
+   * applied, by key.
    */
   private final Map<ByteString, Change> unresolved = new HashMap<>();
 

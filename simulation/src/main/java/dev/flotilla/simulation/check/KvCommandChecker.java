@@ -32,7 +32,8 @@ import java.util.List;
 /**
  * Checks the commands and queries of one simulated group of the sharded store. Within a slot, each
  * pair of client id and sequence number identifies one command, which takes effect at most once and
- * always gets the same response, even after a move (slot migration) to another group.
+ * always gets the same response, even after a move (slot migration) to another group. Coverage
+ * marks count the situations that a run has reached.
  */
 public final class KvCommandChecker implements CommandChecker {
   private final int group;
@@ -274,7 +275,8 @@ public final class KvCommandChecker implements CommandChecker {
   @Override
   public void onQueried(int node, long index, byte[] queryBytes, byte[] result) {
     Query query = parse(Query.parser(), queryBytes);
-    // A snapshot read has an owner if it is part of a large transaction.
+    // A snapshot query reads several keys at one instant. Its owner, if any, is the large
+    // transaction that sent it.
     if (query.getSnapshot().hasOwner() && index == lastIndex) {
       transactions.checkLargeTxnRead(query, parse(QueryResult.parser(), result));
     }
@@ -310,8 +312,9 @@ public final class KvCommandChecker implements CommandChecker {
   private void checkGet(int node, long index, ByteString key, QueryResult response) {
     int slot = Slots.of(key.toByteArray());
     slotOwnership.checkResponse(group, index, slot, response.getStatus());
-    // Access times are recorded to check that a slot's time never goes back after a move. Keys with
-    // this prefix are exempt, because they also get stale reads.
+    // Access times are recorded to check that a slot's new group never serves it at an earlier time
+    // than its old group did. Keys with this prefix are exempt, because the simulated clients also
+    // read them with stale reads.
     if (!key.startsWith(KeyHistory.CHECKED_PREFIX)
         && slotOwnership.servedAt(group, index).slots().get(slot)) {
       slotOwnership.recordAccess(slot, response.getClockMillis());

@@ -16,9 +16,10 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks, in a multi-site run without faults, that network latency alone causes no election, no
- * suspect or degraded node, and no aborted move (slot migration). A group is exempt shortly after a
- * planned change: a leadership transfer, a replica relocation or the group's removal.
+ * Checks, in a simulation of several data centers without faults, that network latency alone causes
+ * no election, no health mark (a record that a node is suspected to be down, dead or degraded), and
+ * no aborted move (slot migration). A group is exempt shortly after a planned change: a leadership
+ * transfer, a replica relocation or the group's removal.
  */
 public final class LatencyToleranceChecker {
   /**
@@ -51,8 +52,8 @@ public final class LatencyToleranceChecker {
         lastChangeNanos.put(group, world.timeline().nowNanos());
       }
       CoreStatus leader = world.leaderStatus(group);
-      // Ignore a leader that has not committed yet: a group's first leader may be deposed by a
-      // competing candidate.
+      // Ignore a leader until its membership is settled (committed and not joint): a group's first
+      // leader may be deposed by a competing candidate.
       Long before =
           leader == null || !leader.membershipSettled()
               ? null

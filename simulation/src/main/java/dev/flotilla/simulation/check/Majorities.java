@@ -20,8 +20,9 @@ final class Majorities {
   }
 
   /**
-   * Returns whether the votes elect a leader. While a group is bootstrapping and has not yet
-   * recorded its replicas' identities, an election must be unanimous.
+   * Returns whether the votes elect a leader. An election must be unanimous until a new group's
+   * membership is initialised, that is, records the random id by which each replica is told apart
+   * from a successor that lost its data.
    */
   static boolean winsElection(Membership membership, Set<Integer> votes) {
     return membership.isInitialised()

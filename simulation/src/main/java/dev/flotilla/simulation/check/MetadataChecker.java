@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Rebuilds the cluster state from the log of the metadata group, and checks each state change. A
  * move (slot migration) is committed or aborted exactly once, a slot is in at most one move, and
- * only a committed move changes the slot table.
+ * only a committed move changes the slot table. Coverage marks count the situations that a
+ * simulation run has reached.
  */
 public final class MetadataChecker implements CommandChecker {
   private final CoverageMarks marks;
@@ -111,12 +112,13 @@ public final class MetadataChecker implements CommandChecker {
     BitSet moving = new BitSet();
     for (Move move : after.slotMoves().values()) {
       require(
-          // A move's problem is its last error message. This one means that the source's data
-          // changed after the slots were frozen for the handover.
+          // A move's problem is its last error message. This one means that the source group's data
+          // changed after it had frozen the slots (stopped writes to them).
           !move.getProblem().contains("keeps the moved slots"),
           "frozen slots do not change",
           move.getProblem(),
           after);
+      // A move cannot proceed while the clocks of its two groups differ too much.
       marks.hitIf(move.getProblem().contains("clocks"), CoverageMark.MOVE_WAITED_FOR_CLOCKS);
 
       if (move.getPhase() == MovePhase.MOVE_PHASE_WAITING) {
@@ -127,6 +129,7 @@ public final class MetadataChecker implements CommandChecker {
         moving.set(slot);
       }
       boolean copying = move.getPhase() == MovePhase.MOVE_PHASE_COPYING;
+      // A move's id is the revision at which its record entered the copying phase.
       long id = copying ? after.revisionOf(StateKeys.SLOT_MOVES + move.getSource()) : move.getId();
       Move last = moves.put(id, move);
       if (last == null ? copying : last.getPhase() == move.getPhase()) {

@@ -18,7 +18,8 @@ import java.util.Map;
 
 /**
  * Checks against a reference model that the etcd-compatible MVCC store executes each command once,
- * in log order. Results, revisions and lease expirations are compared.
+ * in log order. Results, revisions and lease expirations are compared. Coverage marks count the
+ * situations that a simulation run has reached.
  */
 public final class MvccCommandChecker implements CommandChecker {
   private record CommandId(long clientIdHigh, long clientIdLow, long seq) {}

@@ -16,19 +16,26 @@ import java.util.stream.IntStream;
  */
 public final class PlacementLimits {
   public static final Duration DEAD_AFTER = Duration.ofSeconds(2);
+
+  /** How long a node's health score must be low before the node counts as degraded. */
   public static final Duration DEGRADED_AFTER = Duration.ofSeconds(2);
 
-  /** The minimum time between optional changes to one group's members or leader. */
+  /**
+   * The minimum time between non-urgent changes, such as rebalancing, to one group's members or
+   * leader.
+   */
   public static final Duration COOLDOWN = Duration.ofMillis(2_500);
 
+  /** How long a node must have run before rebalancing gives it replicas or leaders. */
   public static final Duration MIN_UPTIME = Duration.ofSeconds(2);
+
   public static final int MAX_CONCURRENT_REPLICA_MOVES = 2;
   public static final int MAX_DISK_PERCENT = 80;
 
   public static final HealthSettings HEALTH =
       new HealthSettings(
-          // The report interval and window, and the failure detector's allowed pause and minimum
-          // deviation.
+          // The interval between a node's health reports, the period that each covers, and the phi
+          // accrual failure detector's allowed pause and minimum standard deviation.
           Duration.ofMillis(200),
           Duration.ofMillis(1_500),
           Duration.ofMillis(400),
@@ -37,7 +44,8 @@ public final class PlacementLimits {
           // The time until a degraded node counts as recovered.
           Duration.ofSeconds(2),
           DEAD_AFTER,
-          // How long the time of a node's return is retained.
+          // How long a node's health record retains the time at which the node became reachable
+          // again.
           Duration.ZERO);
 
   public static final PlacementSettings PLACEMENT =

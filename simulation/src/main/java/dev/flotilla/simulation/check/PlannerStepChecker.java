@@ -25,9 +25,9 @@ import java.util.TreeMap;
 /**
  * Checks that the planner, which places replicas and leaders, respects its safety limits in each
  * step that it records in the metadata group. A step relocates a replica, transfers a leadership,
- * or changes a group's share of the slots. A node's condition counts once the driver (the control
- * loop that runs the planner) must have detected it, whereas the stored metadata counts
- * immediately.
+ * or changes a group's share of the slots. A step must respect the stored metadata immediately, but
+ * a simulated node's true condition, such as being down, only once the driver (the control loop
+ * that runs the planner) must have detected it.
  */
 public final class PlannerStepChecker {
   /** The allowed drift between the clocks of two machines. */
@@ -36,10 +36,11 @@ public final class PlannerStepChecker {
   /**
    * A step that the planner has started.
    *
-   * @param rule the reason for the step. EVACUATE moves a leader off a degraded or paused node, and
-   *     PREFER to a preferred site (data center). REPAIR replaces a dead node's replica, DRAIN
-   *     empties a node on an operator's order, and SPREAD distributes voters over zones. SHARE,
-   *     REPLICAS and LEADERS balance data sizes, replica counts and leader counts
+   * @param rule the reason for the step. EVACUATE moves a leader off a degraded node or one that is
+   *     paused (in maintenance mode), and PREFER to a preferred site (data center). REPAIR replaces
+   *     a dead node's replica, DRAIN empties a node on an operator's order, and SPREAD distributes
+   *     voters over zones. SHARE, REPLICAS and LEADERS balance data sizes, replica counts and
+   *     leader counts. EVACUATE, REPAIR and DRAIN are urgent, and the other rules are optional
    * @param atNanos the time at which the driver decided on the step
    */
   private record StartedStep(PlacementRule rule, int group, int from, int to, long atNanos) {
@@ -233,8 +234,9 @@ public final class PlannerStepChecker {
   private void checkTransfer(StartedStep step, ClusterState before) {
     step.require(!HealthChecker.isDegraded(before, step.to), "a degraded node gets no leadership");
     StartedStep last = transfers.put(step.group, step);
-    // The cooldown may be lost, because only the replica that was asked to transfer remembers the
-    // transfer, and only until its process restarts.
+    // The cooldown (the minimum time between optional changes to a group) may be missed, because
+    // the planner learns of the last transfer only from the old leader's reported status, and that
+    // node forgets the transfer on a restart.
     if (step.rule == PlacementRule.LEADERS
         && last != null
         && isWithinCooldown(step, last.atNanos)) {

@@ -76,7 +76,8 @@ public final class QuotaChecks {
       if (quota.getOnlyVolatile()) {
         evictable = groupUsages.stream().mapToLong(QuotaUse::getVolatileBytes).sum();
       }
-      // A rule's fullMillis is how long the group rejects writes that add bytes.
+      // A rule is a group's copy of a quota. Its fullMillis is how long the group rejects writes
+      // that add bytes.
       boolean isFull = sum - evictable >= quota.getBytes();
       if ((evictable > 0 && sum > quota.getBytes())
           || groupUsages.stream()

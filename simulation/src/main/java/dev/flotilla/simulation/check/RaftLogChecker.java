@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Checks the logs of one group's replicas for the safety properties in figure 3.2 of Ongaro's Raft
  * thesis, including leader append-only, log matching and leader completeness. Committed entries
- * must stay committed. A log's base is its last compacted position. References such as H45 are to
- * docs/internals/hazards.md.
+ * must stay committed. A log's base is its last compacted position. A membership is settled if it
+ * is committed and not joint. Coverage marks count the situations that a simulation run has
+ * reached. References such as H45 are to docs/internals/hazards.md.
  */
 final class RaftLogChecker {
   /**
@@ -113,8 +114,8 @@ final class RaftLogChecker {
   private final TreeMap<Long, Membership> committedMemberships = new TreeMap<>();
 
   /**
-   * Indexes at which a damaged log was reset to its state machine's applied index. The membership
-   * at such an index was lost with the log.
+   * Indexes at which a damaged log was repaired by resetting it to its state machine's applied
+   * index. The membership at such an index was lost with the log.
    */
   private final TreeSet<Long> repairedBases = new TreeSet<>();
 

@@ -9,7 +9,7 @@ import dev.flotilla.simulation.world.Violation;
 /**
  * The simulator's checkers for one node's replica of a group, which persist across the node's
  * restarts. A replica's identity is its incarnation, a random id that changes when its data is
- * lost.
+ * lost. Coverage marks count the situations that runs are expected to reach.
  */
 final class ReplicaChecks {
   final DurabilityChecker durability;
@@ -17,10 +17,10 @@ final class ReplicaChecks {
   final HeartbeatRoundChecker heartbeatRounds;
   final ElectionChecker election;
 
-  /** The last index that the replica has sent as leader since its last start. */
+  /** The last log index that the replica has sent to followers as leader since its last start. */
   long sentUpTo;
 
-  /** Whether the replica was open at the last check. */
+  /** Whether the replica was running on its node when the simulator last checked that node. */
   boolean open;
 
   /** Whether the node has ever deleted a replica of this group. */

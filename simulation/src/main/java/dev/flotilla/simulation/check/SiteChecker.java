@@ -22,20 +22,24 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Checks the placement rules of a cluster that spans several sites (data centers), which are
- * numbered in order of preference. No change may give one site a majority of a group's voters, and
- * leaders must move to the most preferred site that can lead. The checks use the leaders' own
- * membership and the injected faults, not the view of the driver (the control loop on the metadata
- * group's leader).
+ * Checks the placement rules of a cluster that spans several sites (data centers, which the
+ * topology calls zones), which are numbered in order of preference. No change may give one site a
+ * majority of a group's voters, and leaders must move to the most preferred site that can lead. The
+ * checks use the leaders' own membership and the injected faults, not the view of the driver (the
+ * control loop on the metadata group's leader).
  */
 public final class SiteChecker {
   /**
    * The time limit for a leader to reach the preferred site. Allows for an election, a new driver,
-   * the minimum uptime of a returning node, and two leadership transfers.
+   * the uptime that a returning node needs before it is given leaderships, and two leadership
+   * transfers.
    */
   private static final long LEADER_PLACEMENT_TIMEOUT_NANOS = 10_000_000_000L;
 
-  /** The time without faults after which the driver considers every running node stable. */
+  /**
+   * The time without faults after which the driver considers every running node to have been up
+   * long enough to lead.
+   */
   private static final long STABLE_AFTER_NANOS = 7_000_000_000L;
 
   /** Allows for a response still in flight, and for clock drift. */
@@ -53,8 +57,8 @@ public final class SiteChecker {
   private final Map<Integer, Long> lastWellPlacedNanos = new TreeMap<>();
 
   /**
-   * The last time at which each node was both unreachable and recorded as unresponsive in the
-   * metadata group.
+   * The last time at which each node was both unreachable and recorded as unresponsive ("silent")
+   * in its health mark, the metadata group's record of its health.
    */
   private final Map<Integer, Long> lastUnresponsiveNanos = new TreeMap<>();
 
@@ -66,8 +70,9 @@ public final class SiteChecker {
   }
 
   /**
-   * Checks the current voters and leaders. Must be called periodically. Also records the coverage
-   * of moves (slot migrations) during a site outage.
+   * Checks the current voters and leaders. Must be called periodically. Also counts moves (slot
+   * migrations) during a site outage in a coverage mark, a counter of a situation that runs should
+   * reach.
    */
   public void sample() {
     outages.sample();
@@ -192,7 +197,8 @@ public final class SiteChecker {
     LeaderMove move = spec.getLeaderMove();
     long atNanos = HostClock.timelineNanos(move.getCause().getStartedAtMillis());
     String description = "g" + spec.getId() + ": " + Protobufs.oneLine(move);
-    // An evacuation moves a leadership off a degraded or paused node.
+    // An evacuation moves a leadership off a node that is degraded (performs worse than its peers)
+    // or paused for maintenance.
     if (move.getCause().getRule().equals(PlacementRule.EVACUATE.text())) {
       Voters known = voters.get(spec.getId());
       boolean ruleApplies =

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * Tracks which site (data center) of a simulated cluster is unavailable, and for how long there has
- * been no other fault.
+ * Tracks which site (data center, which the topology calls a zone) of a simulated cluster is
+ * unavailable, and for how long there has been no other fault. A host is up while its process runs,
+ * and off if it has not joined yet or has been destroyed.
  */
 final class SiteOutageTracker {
   private final World world;

@@ -20,10 +20,11 @@ import java.util.TreeSet;
 
 /**
  * Tracks which slots each simulated group serves at each index of its log, based on the applied
- * steps of moves (slot migrations). In a move, the source freezes the slots, the target seals its
- * completed copy, and the metadata group decides whether to commit or abort. Checks that at most
- * one group serves a slot, that only that decision ends a freeze or a seal, and that a slot's
- * revision and clock never decrease when it moves.
+ * steps of moves (slot migrations). In a move, the source freezes (stops serving) the slots, the
+ * target seals (completes and verifies) its copy, and the metadata group decides whether to commit
+ * or abort. Checks that at most one group serves a slot, that only that decision ends a freeze or a
+ * seal, and that neither a slot's revision nor its time (the owning group's replicated clock)
+ * decreases when it moves. Coverage marks count the situations that runs are expected to reach.
  */
 public final class SlotOwnership {
   /**

@@ -14,8 +14,8 @@ import java.util.List;
 
 /**
  * Consistency checks that scan all records of a simulated group of the sharded store. An intent is
- * a large transaction's stored lock and pending write, and a part is a sub-record of a key, such as
- * a page of a collection's B+tree.
+ * the stored lock and pending write of a transaction too large for one log entry, and a part is a
+ * sub-record of a key, such as a page of a collection's B+tree.
  */
 public final class StateAudits {
   private StateAudits() {}
@@ -46,7 +46,7 @@ public final class StateAudits {
 
   /**
    * Checks that each part belongs to a key or an intent or is queued for garbage collection, and
-   * that the indexes are complete.
+   * that the state machine's secondary indexes and hash match its records.
    */
   public static void requireConsistent(StateMachine machine, String where) {
     StateMachine unwrapped =

@@ -42,7 +42,8 @@ import java.util.stream.IntStream;
  * in the transaction's primary slot ("anchor" on the wire). Resolve applies or drops locks, and
  * Forget deletes the decision. Abort raises the primary slot's fence to the attempt's ballot (a
  * number that reflects its start time), and Commit requires a ballot above the fence. {@link
- * IntentChecker} covers large transactions, whose locks are called intents. The invariants are:
+ * IntentChecker} covers large transactions, which exceed one log entry and whose locks are called
+ * intents. Coverage marks count the situations that runs are expected to reach. The invariants are:
  *
  * <ul>
  *   <li>A lock is applied once if a decision lists it, and otherwise never. Nothing else changes

@@ -16,8 +16,8 @@ import java.util.TreeMap;
  */
 public final class VoterChecker {
   /**
-   * A group's last committed membership, with the commit index and time at which it was last
-   * observed.
+   * A group's last settled (committed and not joint) membership, with the commit index and time at
+   * which it was last observed.
    */
   private record Observation(Membership membership, long index, long atNanos) {}
 
@@ -78,6 +78,10 @@ public final class VoterChecker {
     }
   }
 
+  /**
+   * Returns whether, both at the given time and now, the node had been down for so long that the
+   * cluster's failure detection must have noticed.
+   */
   private boolean wasDownSince(int node, long sinceNanos) {
     return conditions.mustBeDetected(node, NodeCondition.DOWN, sinceNanos)
         && conditions.mustBeDetected(node, NodeCondition.DOWN, world.timeline().nowNanos());

@@ -35,8 +35,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated operator who reconfigures the cluster through a balancer's production {@link
- * ClusterOperations}. Faults are generated before the run, so methods take a selector: an arbitrary
- * number that picks one of the groups existing at that moment.
+ * ClusterOperations}. The operator's actions are scheduled as faults, which are generated before
+ * the run, so methods take a selector: an arbitrary number that picks one of the groups existing at
+ * that moment.
  */
 public final class Operator {
   private static final int MAX_WEIGHT = 3;
@@ -44,7 +45,7 @@ public final class Operator {
   private static final int REPLICAS = 3;
   private static final long POLL_MILLIS = 300;
 
-  /** The placement settings that faults change temporarily. */
+  /** The settings of automatic replica and leader placement that faults change temporarily. */
   private static final List<String> TEMPORARY_SETTINGS =
       List.of("paused", "max-replicas", "min-uneven-bytes", "cooldown");
 

@@ -37,7 +37,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs the production control plane in every simulated node process, and reports when it has
  * converged. The driver (the control loop on the metadata group's leader) performs moves (slot
- * migrations) until the slot table matches the consistent-hash ring.
+ * migrations) until the slot table matches the consistent-hash ring. The ring assigns each slot to
+ * its desired group.
  */
 public final class SimulatedControlPlane {
   private final World world;
@@ -201,8 +202,8 @@ public final class SimulatedControlPlane {
   }
 
   /**
-   * Starts a second lock resolver in each node process, which aborts transactions whose locks are
-   * older than the given timeout.
+   * Starts a second lock resolver (the task that cleans up abandoned transactions) in each node
+   * process, which aborts transactions whose locks are older than the given timeout.
    */
   public void startAggressiveResolvers(int lockTimeoutMillis) {
     nodes.values().forEach(node -> node.startAggressiveResolver(lockTimeoutMillis));

@@ -29,6 +29,8 @@ public record SimulatedNodeCalls(
 
   @Override
   public CompletableFuture<Optional<NodeStatus>> status(int node, String address) {
+    // A node requests statuses to monitor the cluster's health. The request triggers any stall that
+    // is scheduled for that monitoring as a fault.
     if (Topology.isNode(caller.endpoint())) {
       world.host(caller.endpoint()).healthFaults().onStatusRequest(world.timeline());
     }

@@ -31,7 +31,10 @@ import org.jspecify.annotations.Nullable;
  * driver (the control loop on the metadata group's leader).
  */
 public final class SimulatedPlacement {
-  /** How long after its last fault a node may still be marked degraded. */
+  /**
+   * How long after its last fault a node may still be marked degraded (performing worse than its
+   * peers).
+   */
   private static final long SETTLE_NANOS =
       PlacementLimits.HEALTH.window().plus(PlacementLimits.DEGRADED_AFTER).toNanos();
 
@@ -166,7 +169,7 @@ public final class SimulatedPlacement {
 
   /**
    * Checks that the planner has stayed at its fixed point. Must be called more than one cooldown
-   * period after convergence.
+   * period (the time for which balancing leaves a changed group alone) after convergence.
    */
   void checkAfterConvergence() {
     ClusterState state = Objects.requireNonNull(metaChecker.state());

@@ -114,7 +114,7 @@ public final class StepInterceptor {
       public CompletableFuture<ByteString> command(
           int group, ByteString command, long timeoutNanos) {
         MoveCommand step = Protobufs.parse(MoveCommand.parser(), command);
-        // A command without a move step concerns storage quotas.
+        // The only other commands sent through these calls are those that enforce storage quotas.
         if (step.getStepCase() == MoveCommand.StepCase.STEP_NOT_SET) {
           return sendQuotaCommand(process, () -> calls.command(group, command, timeoutNanos));
         }

@@ -11,7 +11,8 @@ import java.util.SortedSet;
 
 /**
  * Injects the faults that test backups. The faults affect the nodes, the agent (the backup process)
- * and its target (the storage location).
+ * and its target (the storage location). The {@link StepInterceptor} delays a chosen step of a move
+ * (slot migration).
  */
 record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBackups backups) {
   private static final long HOUR_MILLIS = 3_600_000L;

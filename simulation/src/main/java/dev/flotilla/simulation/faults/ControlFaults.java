@@ -17,8 +17,9 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects the simulated faults that need a control plane, on behalf of {@link Nemesis}. Many of
- * these faults are triggered at a particular step of a move (slot migration).
+ * Injects the simulated faults that need a control plane, on behalf of {@link Nemesis}, which
+ * schedules all faults. Many of these faults are triggered at a particular step (request) of a move
+ * (slot migration). A fault's amount is a parameter whose meaning depends on its kind.
  */
 public final class ControlFaults {
   /** Floods one of a move's slots with writes for the given number of milliseconds. */

@@ -13,7 +13,8 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
 
   /**
    * The kinds of faults, each with the meaning of {@link Fault#amount}. A move is a slot migration,
-   * and the driver is the control loop on the metadata group's leader.
+   * whose requests are called steps, and the driver is the control loop on the metadata group's
+   * leader.
    */
   public enum Kind {
     KILL,
@@ -91,8 +92,8 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** An operator removes a group; the amount selects it, and 0 is the newest. */
     REMOVE_GROUP,
     /**
-     * An operator changes a group's weight in the hash ring. The amount selects the group and the
-     * weight.
+     * An operator changes a group's weight, which determines its share of the slots. The amount
+     * selects the group and the weight.
      */
     WEIGH_GROUP,
     /**
@@ -203,8 +204,8 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** The agent is killed after {@code amount} more writes to the backup storage. */
     AGENT_KILLED,
     /**
-     * All nodes but one are killed in the group that acknowledges the next write of {@code
-     * WriteChain}, the client whose sequential writes verify backups.
+     * {@code WriteChain} is a client whose sequential writes verify backups. The group that
+     * acknowledges its next write has all nodes but one killed.
      */
     MAJORITY_LOST,
     /**
@@ -235,8 +236,8 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
      */
     TXN_TROUBLE,
     /**
-     * A second lock resolver on each node treats locks as abandoned after only {@code amount}
-     * milliseconds.
+     * Each node runs a second lock resolver (the task that finishes abandoned transactions), which
+     * treats locks as abandoned after only {@code amount} milliseconds.
      */
     HASTY_RESOLVERS,
     /**
@@ -244,7 +245,7 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
      * before the next move blocks access to its slots.
      */
     RESOLVES_HELD_IN_MOVE,
-    /** The free space of every disk drops below the reserved minimum. */
+    /** The free space of every disk drops below the reserve that ordinary writes must leave. */
     DISKS_IN_RESERVE,
 
     // The kinds below need balancers with read caches.

@@ -79,7 +79,8 @@ public record FaultPlanner(
 
   /**
    * Generates the faults for a cluster with automatic replica placement. Most faults outlast the
-   * placement timeouts, and they are few enough that the cluster can react between them.
+   * placement timeouts, after which the cluster moves leaders and replicas off a faulty node. The
+   * faults are few enough that the cluster can react between them.
    */
   public List<Fault> generateForPlacement(Set<Kind> allowed) {
     int keptPercent = 4 * random.nextInt(3);
@@ -175,6 +176,7 @@ public record FaultPlanner(
           case STEP_TROUBLE, SECOND_DRIVER, CLOCK_SKEW, TARGET_DOWN -> 500 + random.nextInt(5_000);
           case AGENT_CLOCK_WRONG, BACKUPS_DAMAGED -> 2_000 + random.nextInt(5_000);
           case TXN_TROUBLE, HASTY_RESOLVERS -> 1_000 + random.nextInt(6_000);
+          // The cooldown is the pause between automatic placement changes to a group.
           case LONG_COOLDOWN, SITE_LINK_CUT, SITE_SLOW -> 1_000 + random.nextInt(9_000);
           case COORDINATOR_STALLS, DISKS_IN_RESERVE -> 50 + random.nextInt(3_500);
           default -> duration();
@@ -203,6 +205,8 @@ public record FaultPlanner(
           // The percentage of the disk that other programs use.
           case CROWDED_DISK -> 70 + random.nextInt(25);
           case REPLICA_LIMIT -> 1 + random.nextInt(4);
+          // Unlike KILL, DEATH is permanent. STUTTER suspends a node repeatedly, and NO_BALANCER
+          // disconnects it from all balancers.
           case DEATH, ZONE_DEATH, JOIN, STUTTER, NO_BALANCER, STALLED_DRIVER -> 0;
           // BALANCE_BYTES triggers rebalancing by data size. TARGET_DOWN fails the backup storage.
           case PLACEMENT_PAUSED, BALANCE_BYTES, TARGET_DOWN, MAJORITY_LOST, LEADER_DESERTED -> 0;
@@ -211,6 +215,8 @@ public record FaultPlanner(
           case CLOCKS_AHEAD -> 1 + random.nextInt(2);
           case AGENT_CLOCK_WRONG -> random.nextBoolean() ? 30 : -30;
           case BACKUPS_DAMAGED -> 0;
+          // Selects a step of an ordinary two-phase commit, and whether the fault precedes or
+          // follows it.
           case COORDINATOR_DIES, COORDINATOR_STALLS -> random.nextInt(TxnStep.ORDINARY_ENCODINGS);
           case TXN_TROUBLE -> 2 + random.nextInt(30);
           case HASTY_RESOLVERS -> random.nextInt(300);

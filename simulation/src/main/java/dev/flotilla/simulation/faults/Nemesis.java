@@ -20,8 +20,8 @@ public final class Nemesis {
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
   /**
-   * The maximum timeout of a leadership transfer, short enough that transfers finish before the
-   * final check for stable terms.
+   * The maximum timeout of a leadership transfer. A run ends by checking that Raft terms no longer
+   * change, so transfers must finish before then.
    */
   private static final int MAX_TRANSFER_MILLIS = 800;
 
@@ -162,7 +162,8 @@ public final class Nemesis {
 
   /**
    * Returns whether the group has no membership change in progress, and all its members know the
-   * current membership.
+   * current membership. Each must also have its recorded incarnation (a replica's random id, which
+   * changes when it loses its data).
    */
   private boolean isSettled(int group) {
     CoreStatus leader = world.leaderStatus(group);

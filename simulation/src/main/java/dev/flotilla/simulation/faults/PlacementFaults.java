@@ -19,7 +19,10 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   private static final long NANOS_PER_MILLI = 1_000_000L;
   private static final int STUTTER_PERIOD_MILLIS = 200;
 
-  /** The time allowed for a maintenance pause to be recorded before the node is stopped. */
+  /**
+   * How long the simulated operator waits between announcing a node's maintenance and stopping it,
+   * so that the cluster can record the announcement.
+   */
   private static final int MAINTENANCE_DELAY_MILLIS = 300;
 
   void inject(Fault fault, Host host) {
@@ -107,6 +110,8 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   }
 
   private void destroyIfTolerable(Fault fault, List<Host> hosts, CoverageMark mark) {
+    // A host is off if it has not joined yet or was destroyed. Unlike a killed host, a destroyed
+    // one never restarts.
     List<Host> victims = hosts.stream().filter(host -> !host.isOff()).toList();
     if (!victims.isEmpty() && canTolerateLossOf(victims)) {
       world.coverage().hit(mark);

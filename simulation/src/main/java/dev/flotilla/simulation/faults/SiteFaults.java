@@ -49,6 +49,11 @@ record SiteFaults(World world, Operator operator, Nemesis nemesis) {
     }
   }
 
+  /**
+   * Permanently replaces the site's machines by spares, skipping those that are off (not yet
+   * joined, or already destroyed). Only isolates the site if the cluster could not recover, or the
+   * simulated operator is not settled (still has a change in progress).
+   */
   private void destroy(Fault fault, int site) {
     List<Host> machines =
         world.hosts().stream().filter(host -> world.topology().site(host.id()) == site).toList();

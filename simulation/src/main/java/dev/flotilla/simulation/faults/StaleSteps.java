@@ -14,14 +14,15 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Injects sequences of stale requests into large transactions (multi-step transactions with
+ * Injects sequences of stale steps (requests) into large transactions (multi-step transactions with
  * two-phase locking), which independent random delays would hardly ever produce. The id of a
  * transaction attempt selects its sequence.
  *
  * <p>A Begin step creates the leased primary lock, which decides the outcome, in the primary slot
- * ("anchor" on the wire). A rollback of that lock can arrive at any time, from a lock resolver that
- * has aborted an earlier copy of the Begin. A rollback is sent as a Resolve, the request that
- * releases locks.
+ * ("anchor" on the wire), and Renew extends the lease. A rollback of that lock can arrive at any
+ * time, from a lock resolver (the task that finishes abandoned transactions) that has aborted an
+ * earlier copy of the Begin. An Abort only decides the outcome; a rollback is a Resolve, the
+ * request that releases locks.
  */
 record StaleSteps(World world, Consumer<Request> deliver) {
   /** How long the caller must delay a Commit so that the injected steps arrive first. */

@@ -28,14 +28,14 @@ import java.util.function.Consumer;
  */
 public final class TxnFaults implements RequestFilter {
   /**
-   * More bytes than any run writes, so a disk that was never limited to less free space cannot have
-   * filled up.
+   * An upper bound on the bytes that a simulation run writes. A disk whose free space no fault has
+   * set below this cannot have filled up.
    */
   public static final long MAX_BYTES_WRITTEN_PER_RUN = 8 << 20;
 
   /**
-   * The maximum delay of a step, which exceeds the time after which the lock resolver aborts a
-   * transaction.
+   * The maximum delay of a step, which exceeds the time after which a lock resolver (a background
+   * task on the nodes) aborts a transaction as abandoned.
    */
   private static final int MAX_DELAY_MILLIS = 4_000;
 

@@ -21,14 +21,14 @@ final class BurstClients {
 
   /**
    * The number of bursts before the clients switch balancers. A balancer runs writes optimistically
-   * on its cached records, and the next balancer's are stale. The resulting conflicts temporarily
-   * disable transaction sharing, so switches must be rare.
+   * on its cached values, which are stale after a switch. After the resulting conflicts it stops
+   * combining clients' writes for a while, so switches must be rare.
    */
   private static final int BURSTS_PER_BALANCER = 40;
 
   /**
-   * The mean number of increments per injected rejection. A run has only a few, because each
-   * temporarily disables transaction sharing.
+   * The mean number of increments per injected write rejection. A run has only a few, because each
+   * also stops the combining for a while.
    */
   private static final int INCREMENTS_PER_REFUSAL = 2_000;
 

@@ -18,8 +18,8 @@ import java.util.stream.Stream;
 
 /**
  * Checks bounded staleness, monotonic reads and read-your-writes on long-lived simulated Redis
- * connections. Most connections use the balancer's port for stale reads. The keys are counters that
- * only increase, so each reply reveals how stale it is.
+ * connections. Most connections use a second Redis port of the balancer, which allows stale reads.
+ * The keys are counters that only increase, so each reply reveals how stale it is.
  */
 final class CounterSessions {
   private static final long MAX_STALENESS_NANOS = 100_000_000;

@@ -118,7 +118,8 @@ final class FieldExpiryClients {
             .mapToObj(i -> new Field(hash.key + "/" + (hash.fields.size() + i), deadline))
             .toList();
     hash.fields.addAll(added);
-    // The value "~" is sent with padding, so that a few fields fill a B+tree page.
+    // The simulated connection expands "~" to a long value, so that a few fields fill a page of the
+    // B+tree that stores the hash.
     String pairs =
         added.stream().map(field -> " " + field.name + " ~").collect(Collectors.joining());
     send(
@@ -216,8 +217,9 @@ final class FieldExpiryClients {
   }
 
   /**
-   * Returns an upper bound for all groups' clocks. The bound includes a margin, because a group's
-   * clock also follows its leader's monotonic clock, which may run slightly fast.
+   * Returns an upper bound for the clocks by which the groups expire fields. Such a clock follows
+   * the nodes' wall clocks, but also its leader's monotonic clock, which may run slightly fast, so
+   * the bound includes a margin.
    */
   private long maxClockMillis() {
     return world.hosts().stream()

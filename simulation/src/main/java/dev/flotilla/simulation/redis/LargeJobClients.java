@@ -24,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  * that polls concurrently.
  */
 final class LargeJobClients {
-  /** The number of keys that a job writes, which makes the job large under every run's limits. */
+  /**
+   * The number of keys that a job writes. Simulations lower the size limits of ordinary
+   * transactions, so this many keys always make a job large.
+   */
   static final int KEYS = 7;
 
   private static final int COUNTED_DATABASE = 13;

@@ -69,7 +69,10 @@ final class RedisKeySet {
     expiring = prefix + "expiring";
   }
 
-  /** Returns the keys that the reference model covers. */
+  /**
+   * Returns the keys that {@link RedisModel}, the sequential model for the linearizability check,
+   * covers.
+   */
   List<String> keys() {
     return Stream.of(strings, lists, List.of(counter, hash, set, sortedSet, stream))
         .flatMap(List::stream)

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
  * An atomic operation of a simulated Redis client: a command, a MULTI or a script.
  *
  * @param lines the commands to send; the reply to the last one is the step's reply
- * @param effect applies the step to the reference model, and returns an object whose string form is
- *     the expected reply
+ * @param effect applies the step to a sequential model of Redis, and returns an object whose string
+ *     form is the expected reply
  * @param keys the keys that a plain read accesses, or that any other step is certain to write
  */
 record RedisStep(

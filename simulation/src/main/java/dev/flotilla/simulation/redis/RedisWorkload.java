@@ -80,14 +80,20 @@ public final class RedisWorkload {
     this.bursts = new BurstClients(world, world.randomStream(26_108, 0), ports);
   }
 
-  /** Sends all reads to the leaders instead of the cache. Must be called before the first read. */
+  /**
+   * Sends all reads to the leaders instead of the balancers' read caches. Must be called before the
+   * first read.
+   */
   public void bypassCache() {
     bypassesCache = true;
   }
 
   /**
-   * Makes commands on just a few records run as large jobs. Must be called before the first
-   * command.
+   * Lowers the size threshold, so that even commands on a few records run as large jobs. Must be
+   * called before the first command.
+   *
+   * @param onlyHotKeys whether to replace the usual clients with the {@link HotKeyClients}, and
+   *     inject no faults into the Redis servers
    */
   public void useLargeJobs(TxnChecker checker, boolean onlyHotKeys) {
     jobMode =
@@ -97,7 +103,10 @@ public final class RedisWorkload {
     decidedCommits = checker::decidedCommits;
   }
 
-  /** Starts a round of the {@link HotKeyClients} or the {@link LargeJobClients}. */
+  /**
+   * Starts a round of the {@link HotKeyClients}, which check that large jobs do not starve, or of
+   * the {@link LargeJobClients}, which check their atomicity.
+   */
   public void runLargeJobRound() {
     refreshPorts();
     if (jobMode == SimulatedRedisPort.JobMode.LARGE_WITHOUT_FAULTS) {
@@ -116,7 +125,10 @@ public final class RedisWorkload {
         .toList();
   }
 
-  /** Makes one of the {@link CounterSessions} read or increment a counter. */
+  /**
+   * Makes one of the {@link CounterSessions}, which check the staleness of reads, read or increment
+   * a counter.
+   */
   public void runCounterOperation() {
     refreshPorts();
     counters.begin();
@@ -148,7 +160,7 @@ public final class RedisWorkload {
     sendsOnlyBursts = true;
   }
 
-  /** Makes the {@link BurstClients} write. */
+  /** Makes many clients write through one balancer at the same instant. */
   public void sendBurst() {
     refreshPorts();
     bursts.begin();
@@ -368,8 +380,8 @@ public final class RedisWorkload {
   }
 
   /**
-   * Audits the stored data, adds it to the histories as a read, and returns the keys that have
-   * parts.
+   * Audits the stored data, adds it as a read to each key set's history of steps, and returns the
+   * keys that have parts.
    */
   private List<String> check(
       Collection<StateMachine> groups, String where, long beganNanos, long endedNanos) {

@@ -49,7 +49,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The Redis server of one simulated balancer: the production engine, with up to four event loops
  * and in-memory connections that skip RESP encoding. A large job is a command that runs as a
- * multi-step transaction with two-phase locking.
+ * multi-step transaction with two-phase locking, and keeps its locks by renewing a lease.
  */
 final class SimulatedRedisPort {
   private static final int MAX_SCRIPT_NANOS = 2_000_000;
@@ -438,7 +438,10 @@ final class SimulatedRedisPort {
       world.coverage().hit(CoverageMark.REDIS_CONFLICT);
     }
 
-    /** Records that a batch of commands waited for another batch's claim (reservation) of a key. */
+    /**
+     * Records that a batch of commands waited, because another batch had claimed (reserved) a key
+     * that it intends to write.
+     */
     @Override
     public void batchYielded() {
       world.coverage().hit(CoverageMark.REDIS_YIELDED_TO_CLAIM);

@@ -137,7 +137,8 @@ final class StoredTrees implements KeyView {
       op.addParts(number);
     }
     // The protobuf Part is a transaction's operations in one group, not a sub-record. A loose
-    // snapshot reads in a single round, and queryOwn runs it as a node-internal query.
+    // snapshot is a read without a second, validating round, and queryOwn runs it as a query of the
+    // node itself rather than of a client.
     Part.Builder subtransaction = Part.newBuilder().addOps(Command.newBuilder().setRead(op));
     Query query =
         Query.newBuilder()

@@ -49,6 +49,8 @@ public final class BankTransfers {
             List.of(
                 TxnOps.add(pair.getFirst(), -amount, -OPENING_BALANCE),
                 TxnOps.add(pair.getLast(), amount, -OPENING_BALANCE));
+        // Whether only the outcome, not each operation's result, is stored for deduplicating
+        // retries.
         boolean outcomeOnly = random.nextInt(4) == 0;
         caller.send(
             new KvRequest.Txn(TxnOps.sample(ops, 2, random), TxnLimits.MAX_BYTES, outcomeOnly),

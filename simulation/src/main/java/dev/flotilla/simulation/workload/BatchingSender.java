@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Sends a simulated client's write in a batch together with increments of new counters. The
- * client's write is checked in the history as if it had been sent alone. No counter may exceed 1,
- * and each increment's reported outcome must match what was applied.
+ * client's write is checked as if it had been sent alone. No counter may exceed 1, and each
+ * increment's reported outcome must match the history of the changes that the groups have applied.
  */
 final class BatchingSender {
   private static final int MAX_COUNTERS = 5;
@@ -33,6 +33,8 @@ final class BatchingSender {
   }
 
   CompletableFuture<KvAnswer> send(Router router, KvRequest request, CallOptions options) {
+    // A write with an identity (the caller's own sequence number for deduplication) cannot be
+    // batched.
     if (options.identity() != null || !request.isWrite()) {
       return router.execute(request, options);
     }

@@ -18,7 +18,8 @@ import java.util.TreeMap;
 /**
  * A simulated client that repeatedly reads a few of the other clients' keys from a balancer's
  * cache, without waiting for the responses. Most reads must be linearizable, and the rest allow
- * bounded staleness.
+ * bounded staleness. Results are checked against the history of all changes that the groups have
+ * applied.
  */
 final class CacheReader extends SequentialClient {
   private static final int HOT_KEYS = 4;

@@ -10,9 +10,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A linearizable read from a simulated balancer's cache, with no fallback to the leader. A hit must
- * have been confirmed by roll calls (the balancer's ReadIndex-style quorum checks) that were sent
- * after the read began.
+ * A linearizable read from a simulated balancer's cache. Unlike a production read, it does not fall
+ * back to reading from the leader. A hit must have been confirmed by roll calls (the balancer's
+ * ReadIndex-style quorum checks) that were sent after the read began.
  */
 final class CheckedLookup extends Lookup {
   private final World world;

@@ -28,9 +28,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The simulated clients of a cluster with moves (slot migrations). Combines the workloads of the
- * sharded store and of an etcd-compatible keyspace (an MVCC group), and adds listings, watches and
- * late retries that span groups.
+ * The simulated clients of an elastic cluster, meaning one with moves (slot migrations). Combines
+ * the workloads of the sharded store and of an etcd-compatible keyspace (an MVCC group), and adds
+ * listings (also in the legacy manner of release 0.1), watches and late retries that span groups.
  */
 public final class ElasticWorkload extends Workload {
 
@@ -138,6 +138,8 @@ public final class ElasticWorkload extends Workload {
   /**
    * Adds clients that test large jobs (Redis commands that run as multi-step transactions). Must be
    * called after {@link #addRedis}.
+   *
+   * @param onlyHotKeys whether to test only that large jobs do not starve on contended keys
    */
   public void addLargeTransactions(boolean onlyHotKeys) {
     RedisWorkload workload = Objects.requireNonNull(redis);
@@ -212,7 +214,7 @@ public final class ElasticWorkload extends Workload {
     watch.connect();
   }
 
-  /** Writes continuously to one slot of a move. The writes are not part of the checked history. */
+  /** Writes continuously to one slot of a move. The writes are not checked for linearizability. */
   public void saturateMigratingSlot(Move move, int millis) {
     BitSet slots = new BitSet();
     move.getSlotsList().forEach(slots::set);

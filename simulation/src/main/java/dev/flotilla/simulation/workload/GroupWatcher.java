@@ -22,9 +22,10 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated client that watches one group, of either the sharded or the MVCC store, through
- * random replicas. Checks that every expected event arrives once and in order, and that no revision
- * is split across pages.
+ * A simulated client that watches one group, of either the hash-sharded store or the
+ * etcd-compatible MVCC store, through random replicas. Checks that every expected event arrives
+ * once and in order, and that no revision is split across pages (which a page would report as a
+ * non-zero next offset). A coverage mark records that a run has reached a situation of interest.
  */
 final class GroupWatcher {
   /**
@@ -58,7 +59,7 @@ final class GroupWatcher {
   /** Whether the watcher has caught up and its next read is a long poll. */
   private boolean isWaiting;
 
-  /** Whether reads are linearizable instead of stale. */
+  /** Whether the run is in its final check, in which reads are linearizable instead of stale. */
   private boolean finalRead;
 
   private long nextRevision = 1;

@@ -87,7 +87,8 @@ final class KeyWatchClient implements KeyWatch.Listener {
     world.afterMillis(
         POLL_MILLIS,
         () -> {
-          // A suspended process would close the watch only after the next watch has started.
+          // A process that a simulated fault has paused would close this watch only after the next
+          // one has started.
           boolean mayDisconnect = !staysConnected && !process.mayHaveDelayedTasks();
           if (process.hasEnded() || (mayDisconnect && random.nextInt(RESUME_EVERY_POLLS) == 0)) {
             close.run();

@@ -28,8 +28,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The simulated clients of the sharded store. Records their history and checks it for
- * linearizability.
+ * The simulated clients of the hash-sharded key-value store. Records their history and checks it
+ * for linearizability. A run ends with a final read of all keys. Checkers also verify each command
+ * as a group applies it.
  */
 public final class KvWorkload extends Workload {
   private static final int FINAL_READERS = 1;
@@ -88,6 +89,7 @@ public final class KvWorkload extends Workload {
               freshnessCheck,
               world.randomStream(9_000 + i, 0)));
     }
+    // Without a metadata group, slots never migrate, so each group can be watched separately.
     if (!world.topology().hasMetadataGroup()) {
       world.groups().forEach(this::watch);
     }
@@ -109,8 +111,9 @@ public final class KvWorkload extends Workload {
   private static GroupWatcher.Expectation expectation(KvCommandChecker checker) {
     return new GroupWatcher.Expectation(
         (from, next) -> checker.changes(WATCHED_PREFIX, from, next),
-        // Ignore the version field, which carries the key's revision and is checked separately. A
-        // delete that returns the old value does not report the new revision.
+        // Ignore the version field, which carries the key's revision and is checked separately.
+        // Expected events come from command results, and a delete that returns the old value does
+        // not report that revision.
         event -> event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build(),
         // Any revision may be reported as compacted, because a replica loses its change history on
         // restart.
@@ -203,6 +206,7 @@ public final class KvWorkload extends Workload {
         });
   }
 
+  /** Generates one write of a burst, which only makes a leader's log grow and is not recorded. */
   @Override
   Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
     byte[] key = Operations.bytes("crowd-" + random.nextInt(50));

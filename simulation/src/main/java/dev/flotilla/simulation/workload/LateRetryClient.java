@@ -17,7 +17,9 @@ final class LateRetryClient extends SequentialClient {
   /** The sequence number of the last command on each key. */
   private final long[] lastSeqByKey = new long[KEYS];
 
+  /** The client id, which together with a sequence number lets a group recognize a retry. */
   private final long id;
+
   private long seq;
 
   LateRetryClient(World world, WorkloadPlan plan, SplittableRandom random) {

@@ -20,9 +20,9 @@ import java.util.SplittableRandom;
  * Sends late two-phase commit requests that real processes rarely produce: the Commit of a
  * read-only transaction that was aborted long ago, and an Abort of a transaction that has
  * committed. Each goes to the current owner of the transaction's primary slot ("anchor" on the
- * wire). From the responses, {@link TxnChecker} verifies that the slot still has its commit
- * decisions and its fence, the highest aborted ballot (a number that orders transaction attempts by
- * age).
+ * wire), which decides its outcome. From the responses, {@link TxnChecker} verifies that the slot
+ * still has its open (not yet deleted) commit decisions and its fence, the highest aborted ballot
+ * (a number that orders transaction attempts by age).
  */
 final class LateStepClient extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 200;

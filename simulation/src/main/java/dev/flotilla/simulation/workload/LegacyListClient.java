@@ -17,8 +17,9 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A simulated client that lists keys as release 0.1 does: it queries the initially configured
- * groups, and is unaware of slot migrations. Each listing must either be correct or be rejected.
+ * A simulated client that lists keys as release 0.1 does: it queries the groups of the initial
+ * consistent-hash ring, and is unaware of slot migrations. Each listing must either be rejected or
+ * agree with the {@link KeyHistory}, which records all changes under {@code CHECKED_PREFIX}.
  */
 final class LegacyListClient extends SequentialClient {
   private static final int ATTEMPTS = 4;

@@ -98,6 +98,8 @@ final class ListAppends {
     for (int i = 0; i < keys.size(); i++) {
       String key = keys.get(i);
       Read read = asRead(key, found.get(i));
+      // A key's change revision is that of the last change to its value or expiry, or 0 if it is
+      // absent.
       Condition unchanged =
           Conditions.changeRevisionIs(
               found.get(i) instanceof KvAnswer.Found list ? list.changeRevision() : 0);

@@ -20,7 +20,8 @@ import java.util.TreeMap;
 
 /**
  * A simulated client that lists the keys of all groups page by page, through the production {@link
- * MergingScan}, and checks the listing against the {@link KeyHistory}.
+ * MergingScan}, even during moves (slot migrations). The listing is checked against the {@link
+ * KeyHistory}, which records all changes under {@code CHECKED_PREFIX}.
  */
 final class ListClient extends SequentialClient {
   private static final KeyInterval ALL = KeyInterval.ofPrefix(KeyHistory.CHECKED_PREFIX);

@@ -9,9 +9,9 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Generates transactions with random operations on keys with a short TTL, and with reads of the
- * non-transactional clients' keys. These transactions are not recorded in a client history, and are
- * checked only as the groups apply them.
+ * Generates simulated transactions with random operations on keys with a short TTL, and with reads
+ * of keys that other clients write without transactions. These transactions are not recorded in a
+ * client history. The simulator checks them only as the groups apply them.
  */
 final class MixedTransactions {
   static final List<String> KEYS =

@@ -20,8 +20,9 @@ import java.util.function.BiConsumer;
 
 /**
  * A simulated client of one etcd-compatible MVCC group, with one operation at a time. Command
- * results are checked elsewhere, when they are applied. This class checks range reads against the
- * model, and that no reply is older than what was acknowledged before its request.
+ * results are checked elsewhere, when they are applied. This class checks range reads against a
+ * reference model of the store, and that no reply is older than what was acknowledged before its
+ * request.
  */
 final class MvccClient extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 700;

@@ -18,7 +18,8 @@ import java.util.TreeMap;
 import java.util.function.UnaryOperator;
 
 /**
- * The simulated clients and watchers of the etcd-compatible MVCC store. Each uses a single group.
+ * The simulated clients and watchers of the etcd-compatible MVCC store. Each uses a single group,
+ * and is checked against a reference model of it. A run ends with a final read of all keys.
  */
 public final class MvccWorkload extends Workload {
   private static final int WATCHERS = 2;
@@ -69,7 +70,8 @@ public final class MvccWorkload extends Workload {
         (from, next) -> model.events(from, next, key, rangeEnd),
         UnaryOperator.identity(),
         revision -> revision < model.compacted(),
-        // The coverage mark for a long poll that returned.
+        // These marks record that the run covered a long poll for new events, and a watcher whose
+        // next revision was compacted.
         CoverageMark.NEWS_AWAITED,
         CoverageMark.WATCH_OUTRUN_BY_COMPACTION);
   }
@@ -108,6 +110,7 @@ public final class MvccWorkload extends Workload {
     return "revisions " + finalRevisions;
   }
 
+  /** Generates one write of a burst, which only makes a leader's log grow. */
   @Override
   Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
     int group = List.copyOf(checkers.keySet()).get(number % checkers.size());

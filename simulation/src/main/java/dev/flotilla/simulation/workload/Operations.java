@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates random single-key operations for the simulated clients. Every written value is unique,
- * so a read identifies the write that it observed.
+ * Generates random single-key operations for the simulated clients. Every written value begins with
+ * a unique name, so a read identifies the write that it observed. The operations are recorded in a
+ * history for a linearizability check, which accepts a limited number per key.
  */
 final class Operations {
   /**

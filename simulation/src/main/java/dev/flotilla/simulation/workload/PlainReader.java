@@ -8,9 +8,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A simulated client that reads the keys of transactions with single-key reads, without waiting for
- * the responses. A read must reflect every transaction that committed before the read began, even
- * if the write is still stored in a lock and not yet applied.
+ * A simulated client that sends non-transactional reads of keys that other clients write in
+ * transactions, without waiting for the responses. A read must reflect every transaction that
+ * committed before the read began, even if the key's group has only prepared the write and not yet
+ * learned of the commit.
  */
 final class PlainReader extends SequentialClient {
   private final KeyHistory history;

@@ -58,8 +58,8 @@ final class QuotaClient extends SequentialClient {
   private final Consumer<Quota> setQuota;
 
   /**
-   * Whether the only write of each tenant or adjacent key took effect. Writes with an unknown
-   * outcome are omitted.
+   * Whether each write under the tenant prefix or an adjacent prefix took effect. Each such key is
+   * written once. Writes with an unknown outcome are omitted.
    */
   private final Map<ByteString, Boolean> outcomes = new LinkedHashMap<>();
 
@@ -94,7 +94,10 @@ final class QuotaClient extends SequentialClient {
     scheduleNext();
   }
 
-  /** Writes a key with or without a TTL under the quota that may evict only keys with a TTL. */
+  /**
+   * Writes a key with a TTL (a volatile key) or without one under {@code MIXED_PREFIX}, whose quota
+   * may evict only volatile keys.
+   */
   private void writeMixedKey() {
     boolean hasTtl = random.nextInt(4) > 0;
     String key =

@@ -10,7 +10,10 @@ import java.util.SplittableRandom;
  */
 abstract class SequentialClient {
   final World world;
+
+  /** Records which situations of interest the run has reached. */
   final CoverageMarks marks;
+
   final WorkloadPlan plan;
   final SplittableRandom random;
   boolean busy;

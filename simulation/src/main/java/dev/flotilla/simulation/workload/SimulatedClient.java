@@ -17,8 +17,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated client of the sharded store. Some clients assign their own sequence numbers for
- * deduplication, and retry after an unknown outcome with the same number through the next balancer.
+ * A simulated client of the hash-sharded key-value store, which records its operations for a
+ * linearizability check. Routers normally assign the sequence numbers that deduplicate writes. Some
+ * clients assign their own, and retry after an unknown outcome with the same number through the
+ * next balancer. Coverage marks record which situations a run has reached.
  */
 final class SimulatedClient extends SequentialClient {
   private static final long CALL_TIMEOUT_NANOS = 2_000_000_000L;
@@ -195,6 +197,7 @@ final class SimulatedClient extends SequentialClient {
 
   private void onUnknownOutcome(Call call, int balancerIndex, int attempt) {
     if (call.identity() != null && attempt < MAX_ATTEMPTS) {
+      // The operation stays open, but a later rejection no longer proves that it had no effect.
       record(call, Recorder.Pending::markInDoubt);
       attempt(call, balancerIndex + 1, attempt + 1);
       return;

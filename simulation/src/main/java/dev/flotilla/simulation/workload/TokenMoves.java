@@ -58,8 +58,8 @@ final class TokenMoves {
   }
 
   /**
-   * Checks that no transaction reported as rejected has taken effect. Token moves are
-   * unconditional, so any of their Commit requests still in flight could succeed.
+   * Checks that no transaction reported as rejected has taken effect. Token moves are good at
+   * exposing that error: they have no conditions, so a delayed commit request could still succeed.
    */
   void checkRefused(KeyHistory history) {
     for (String key : keys) {

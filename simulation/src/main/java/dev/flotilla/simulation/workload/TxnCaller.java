@@ -16,14 +16,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of one simulated transactional client. A client that assigns its own sequence
- * numbers retries through other balancers, sends some requests to two balancers concurrently, and
- * resends some long after they completed. All responses to one request must agree.
+ * Sends the requests of one simulated transactional client. Routers normally assign the sequence
+ * numbers that deduplicate writes. A client that assigns its own retries through other balancers,
+ * sends some requests to two balancers concurrently, and resends some long after they completed.
+ * All responses to one request must agree.
  */
 final class TxnCaller {
   /**
-   * The timeouts to choose from. Most expire before an abandoned lock is cleaned up, so that such a
-   * lock blocks few clients.
+   * The timeouts to choose from. Most are shorter than the time for which a crashed coordinator's
+   * locks remain, so that such locks block few clients.
    */
   private static final List<Integer> TIMEOUT_MILLIS =
       List.of(30, 30, 60, 60, 60, 60, 120, 120, 120, 120, 250, 250, 250, 500, 1_000, 5_000);

@@ -23,9 +23,9 @@ final class TxnOps {
   private TxnOps() {}
 
   /**
-   * Returns keys with the prefix that the listing and watch checks cover. The keys are spread
-   * round-robin over the initial groups, except that every fourth shares the slot of the previous
-   * key.
+   * Returns keys under {@code CHECKED_PREFIX}, whose changes the simulator records to verify
+   * listings and watches. Hash tags spread the keys round-robin over the groups of the initial
+   * consistent-hash ring, except that every fourth shares the slot of the previous key.
    */
   static List<String> keys(Topology topology, String name, int count) {
     List<String> keys = new ArrayList<>();

@@ -116,6 +116,10 @@ public final class TxnWorkload {
         : List.of("transactions are still under way");
   }
 
+  /**
+   * Starts the checks at the end of a run: no transaction has left state behind, and all lists and
+   * accounts are read once more.
+   */
   void beginFinalRead() {
     for (int group : world.groups()) {
       Host leader = world.isMvccGroup(group) ? null : world.leader(group);

@@ -7,7 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** All clients and watchers of a simulation run, and the checks of what they observed. */
+/**
+ * All clients and watchers of a simulation run, and the checks of what they observed. {@link
+ * KvWorkload} uses the hash-sharded store, {@link MvccWorkload} the etcd-compatible store, and
+ * {@link ElasticWorkload} both while slots migrate.
+ */
 public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccWorkload {
   private static final int MAX_BURST_WRITES = 90;
 
@@ -67,7 +71,7 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
   /** Generates one write of a burst, and returns a task that sends it. */
   abstract Runnable burstWrite(Balancer balancer, int number, SplittableRandom random);
 
-  /** Starts the final read of all keys. */
+  /** Starts the final read, which reads all keys once more at the end of the run. */
   public void beginFinalRead() {
     watchers.forEach(GroupWatcher::beginFinalRead);
   }
@@ -77,6 +81,6 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
   /** Describes the progress of the final read, for failure reports. */
   public abstract String finalReadProgress();
 
-  /** Checks the history and returns the number of operations in it. */
+  /** Checks the recorded history of the clients' operations, and returns their number. */
   public abstract int checkHistory();
 }

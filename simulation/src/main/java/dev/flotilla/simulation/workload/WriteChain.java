@@ -108,6 +108,7 @@ public final class WriteChain {
   /** Sends or retries a write. Retries are idempotent, so they need no deduplication. */
   private void send(Write write) {
     if (write.isInEtcdKeyspace()) {
+      // Occasionally grant an unrelated etcd lease, so that backups also contain leases.
       if (write.number % WRITES_PER_LEASE_GRANT == 0) {
         keyspace.send(request(MvccRequests.grant(0, 100_000)), 2, _ -> {});
       }
@@ -151,7 +152,8 @@ public final class WriteChain {
     Write acked = new Write(write.number, write.sentNanos, nowNanos);
     writes.set(write.number - 1, acked);
     busy = false;
-    // Notify in a separate event, because a process must not be killed inside its own callback.
+    // Notify in a separate event, because the listener may kill the simulated process that is
+    // running this callback.
     world.timeline().after(0, () -> onAcked.accept(acked, group));
     world.afterMillis(
         nowNanos < fullSpeedUntilNanos ? 0 : random.nextInt(2 * MEAN_PAUSE_MILLIS),

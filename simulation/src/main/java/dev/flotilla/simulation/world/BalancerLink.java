@@ -113,6 +113,7 @@ final class BalancerLink implements NodeChannel {
         request.getTimeoutMillis(),
         () -> complete(id, failureReply(ErrorCode.ERROR_CODE_TIMEOUT, command)));
     Runnable arrival = () -> arrive(bytes, id, connectionId);
+    // Some roll calls are held back, so that they arrive while the node's event loop is running.
     Runnable delivery =
         isRollCall(request) ? () -> world.host(node).delayedRollCalls.deliver(arrival) : arrival;
     world
@@ -245,6 +246,7 @@ final class BalancerLink implements NodeChannel {
         return;
       }
       ByteString bytes = batch.toByteString();
+      // The replies leave once the node's simulated disk operations have finished.
       host.afterDiskDelay(
           startCount,
           () ->

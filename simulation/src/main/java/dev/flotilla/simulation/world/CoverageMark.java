@@ -112,6 +112,7 @@ public enum CoverageMark {
   GROUP_REMOVED,
   EMPTY_GROUP_REMOVED,
   WEIGHT_CHANGED,
+  /** A group that was being removed became active again. */
   REMOVAL_REVERSED,
   CHANGE_REFUSED,
   NODE_REMOVED,
@@ -119,12 +120,14 @@ public enum CoverageMark {
   TWO_DRIVERS,
 
   // Moves (slot migrations). The source freezes the slots, the target seals (verifies) its copy,
-  // and the group that does not keep the slots trims (deletes) their records.
+  // and the group that does not keep the slots trims (deletes) their records. A step is one request
+  // of this protocol, and "hit" means that a fault was injected.
   MOVE_COMMITTED,
   MOVE_ABORTED,
   FROZEN_MOVE_ABORTED,
   SEALED_MOVE_ABORTED,
   PARALLEL_MOVES,
+  /** A move was delayed because the two groups' clocks, by which keys expire, differed too much. */
   MOVE_WAITED_FOR_CLOCKS,
   /** The target could not seal its copy until its clock had reached the source's. */
   SEAL_WAITED_FOR_TIME,
@@ -153,7 +156,9 @@ public enum CoverageMark {
   OLD_CLIENT_LISTED,
   OLD_CLIENT_REFUSED,
 
-  // Failure detection, and the steps of the planner, which places replicas and leaders.
+  // Failure detection, and the steps of the planner, which places replicas and leaders. "Gone"
+  // means destroyed. The planner evacuates leaders from degraded or paused nodes, repairs
+  // (replaces) the voters of dead nodes, and drains those of nodes that are being removed.
   NODE_JOINED,
   NODE_GONE,
   ZONE_GONE,
@@ -180,11 +185,12 @@ public enum CoverageMark {
   /** The nodes' final replica and leader counts differed by at most one. */
   ENDED_WITHIN_ONE_OF_EVEN,
 
-  // Backups. The agent (the backup process) writes to a target (a storage location). A cut is a
-  // consistent set of log positions, one per group.
+  // Backups. The agent (the backup process) writes checkpoints and an archive of the Raft logs to a
+  // target (a storage location). A cut is a consistent set of log positions, one per group.
   /** An attempt to take a cut failed. */
   CUT_VOID,
   CUT_RESTORED_FROM_ARCHIVE,
+  /** A cut that is not in the archive was rebuilt by replaying the groups' logs. */
   CUT_RESTORED_FROM_LOGS,
   ADDED_GROUP_RESTORED_FROM_ITS_LOG,
 
@@ -208,10 +214,12 @@ public enum CoverageMark {
   // Batches
   BATCH_APPLIED,
   BATCH_ANSWERED_FROM_SESSION,
+  /** One of several writes in a Raft command was not executed, and had to be resent separately. */
   WRITE_OF_BATCH_SKIPPED,
 
   // Two-phase commit on sharded keys. Commit stores a decision, Resolve releases the locks, and
-  // Forget deletes the decision. A slot's fence rejects the Commit of an aborted attempt.
+  // Forget deletes the decision. A slot's fence rejects the Commit of an aborted attempt. DIED_AT
+  // names the step at which the coordinator crashed.
   TXN_IN_ONE_GROUP,
   TXN_DECIDED,
   FAILURE_OF_PREPARE_STORED,
@@ -285,8 +293,12 @@ public enum CoverageMark {
   NEW_PAGES_STAGED,
   EDITED_PAGES_STAGED,
   STAGED_PAGES_DROPPED,
+  /** A Resolve processed only some of the intents, and left the rest to another request. */
   RESOLVE_LEFT_INTENTS,
-  /** An Abort was rejected because the transaction's lease was still valid. */
+  /**
+   * An Abort was rejected because the lease that a large transaction renews while it runs was still
+   * valid.
+   */
   ABORT_MET_LEASE,
   LEASE_RAN_OUT,
   LATE_STEP_CREATED_HEADER,
@@ -335,8 +347,9 @@ public enum CoverageMark {
   /** A connection that allows stale reads incremented a counter with WATCH and MULTI. */
   STALE_SESSION_RAISED_BY_WATCH,
 
-  // Sites (data centers). A site is away while it is partitioned or destroyed. "Judged" means that
-  // the preconditions of a placement check were met.
+  // Sites (data centers), which are ranked by preference for hosting leaders. A site is away while
+  // it is partitioned or destroyed. "Judged" means that the cluster was stable enough for the
+  // simulator to check the placement.
   /** The planner started a leadership transfer to a more preferred site. */
   LEADER_PREFERRED,
   SITE_CUT_OFF,

@@ -60,6 +60,11 @@ public final class Host {
   private final int id;
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDiskFaults diskFaults = new HostDiskFaults(this);
+
+  /**
+   * The faults that affect only health monitoring and replica placement, such as late status
+   * reports.
+   */
   private final HostHealthFaults healthFaults = new HostHealthFaults();
 
   /**
@@ -236,7 +241,10 @@ public final class Host {
     return pausedUntilNanos;
   }
 
-  /** Runs the action after the current pass's disk delay, unless the process has died by then. */
+  /**
+   * Runs the action after the simulated time that the current pass has spent on disk operations,
+   * unless the process has died by then.
+   */
   void afterDiskDelay(int startNumber, Runnable action) {
     long waited = clock.diskDelayNanos();
     if (waited == 0) {

@@ -83,8 +83,8 @@ public final class HostDiskFaults implements SimulatedDisk.Faults {
       case WRITE, TRUNCATE, RENAME, DELETE, SYNC_DIRECTORY, CREATE -> maybeCutPower();
       case SYNC -> {
         maybeCutPower();
-        // Deliver the delayed roll calls (the balancers' quorum checks for cached reads) while the
-        // node waits for the disk.
+        // The simulator holds back some roll calls (the balancers' quorum checks for cached reads).
+        // Deliver them here, so that they arrive while the node waits for the disk.
         host.delayedRollCalls.release();
         if (syncNanos > 0 && host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
           host.clock().addDiskDelay(syncNanos);

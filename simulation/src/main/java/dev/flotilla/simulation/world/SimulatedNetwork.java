@@ -100,7 +100,7 @@ public final class SimulatedNetwork {
     cutLinks.remove(pair(from, to));
   }
 
-  /** Permanently heals all links and cancels pending replays. */
+  /** Permanently heals all links, and cancels pending replays (late duplicates of old messages). */
   public void healPermanently() {
     cutLinks.clear();
     packetLossPercent.clear();

@@ -76,8 +76,8 @@ final class SimulatedTransport implements Transport {
           world.observer().onReceive(world.host(toNode), arrived);
           target.onMessages(host.id(), arrived);
         });
-    // Deliver the delayed roll calls (the balancers' quorum checks for cached reads) in the middle
-    // of the node's work.
+    // The simulator holds back some roll calls (the balancers' quorum checks for cached reads).
+    // Deliver them here, so that they arrive in the middle of the node's work.
     host.delayedRollCalls.release();
   }
 
@@ -102,6 +102,7 @@ final class SimulatedTransport implements Transport {
     host.afterDiskDelay(startNumber, () -> route.accept(delivery));
   }
 
+  /** Sends a message of a snapshot transfer. */
   @Override
   public boolean sendBulk(int toNode, BulkMessage message) {
     if (!host.isRunning(startNumber)) {

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The environment of a simulation run: virtual time, network, hosts and balancers. Also collects
- * the run's trace, coverage counts and first invariant violation.
+ * the run's trace, coverage marks (counts of the situations that the simulation should reach) and
+ * first invariant violation.
  */
 public final class World {
   public static final String CLUSTER = "simulated";
@@ -51,8 +52,14 @@ public final class World {
   private final Map<Integer, List<Integer>> groupsByNode = new TreeMap<>();
 
   private final List<Balancer> balancers = new ArrayList<>();
+
+  /**
+   * The groups that run the etcd-compatible store. {@code KEYSPACE} is the id of the one for
+   * clients' keys.
+   */
   private final Set<Integer> mvccGroups =
       new TreeSet<>(List.of(Topology.KEYSPACE, Topology.METADATA_GROUP));
+
   private Consumer<Host> onStart = _ -> {};
   private RequestFilter requestFilter = RequestFilter.NONE;
   private final RunObserver observer;

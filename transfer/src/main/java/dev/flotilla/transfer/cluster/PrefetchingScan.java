@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Scans a range of a cluster's keys for an export, prefetching the next page while the current one
- * is consumed. A listing contains only the values of strings, so the B+tree roots of collections
- * are prefetched too, in a few batched reads.
+ * is consumed. A page contains only the values of strings. Redis collections are stored as B+trees,
+ * whose roots are prefetched too, in a few batched reads. If order is not needed, {@link SlotPages}
+ * lists the keys slot by slot.
  */
 final class PrefetchingScan {
   private static final int PAGE_KEYS = 1_000;
@@ -34,7 +35,8 @@ final class PrefetchingScan {
   /**
    * A scanned key.
    *
-   * @param root supplies the response to {@link CollectionReader#request}, or is null for a string
+   * @param root supplies the response to the read-only transaction that fetches a collection's
+   *     root, or is null for a string
    */
   record ScanEntry(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {}
 

@@ -36,7 +36,10 @@ final class SlotPages {
     sendNewRuns();
   }
 
-  /** Returns false if the cluster rejects the first requests, as release 0.5 does. */
+  /**
+   * Returns whether the cluster can scan by slot, judging by its first responses. Release 0.5
+   * cannot.
+   */
   boolean isSupported() {
     return inFlight.stream()
         .allMatch(

@@ -108,7 +108,7 @@ public final class StoreSource implements KeySource {
    * Opens a listed key. Returns null if the key was deleted, is unreadable, or holds the function
    * libraries.
    *
-   * @param root supplies a collection's prefetched root record, or null for a string
+   * @param root supplies the prefetched root of a collection's B+tree, or null for a string
    */
   private @Nullable SourceKey open(KvAnswer.Key key, @Nullable Supplier<KvAnswer> root) {
     if (mode == Mode.FOR_REDIS && key.name().equals(StoredLibraries.KEY)) {
@@ -151,8 +151,9 @@ public final class StoreSource implements KeySource {
   }
 
   /**
-   * Reads a string that was too large to be included in the listing. Falls back to a plain read,
-   * because a cluster that is not fully upgraded may not support transactions.
+   * Reads a string that was too large to be included in the listing. Tries a read-only transaction
+   * first, and falls back to a plain read, because a cluster that is not fully upgraded may not
+   * support transactions.
    */
   private @Nullable SourceKey readLargeString(ByteString name) {
     KvAnswer answer = cluster.call(CollectionReader.request(name));
@@ -191,8 +192,9 @@ public final class StoreSource implements KeySource {
         reportUnreadable(name, e);
         throw new AbandonedValueException();
       }
-      // A list has shifted if it changed between two chunks, so that elements may be missing or
-      // repeated.
+      // hasChanged covers any change during the read. Elements may be missing or repeated if a list
+      // changed between two chunks (hasShifted), or if the key was deleted or recreated
+      // (wasReplaced).
       boolean isStale =
           mode == Mode.FOR_REDIS
               ? reader.hasChanged()

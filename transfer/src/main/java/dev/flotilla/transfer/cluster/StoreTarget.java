@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Writes imported keys into a running cluster. Each key is written atomically, including a
- * collection's parts (the sub-records that hold its B+tree pages).
+ * collection's parts (the sub-records that hold its B+tree pages). A put carries parts as "edits",
+ * and the key's revision in the source as its "restored revision".
  */
 public final class StoreTarget implements KeyTarget {
   /** The total page size above which a collection is uploaded in several requests. */
@@ -96,8 +97,9 @@ public final class StoreTarget implements KeyTarget {
   }
 
   /**
-   * Reads a collection into the encoder. Below the feature level of release 0.6, a hash loses its
-   * fields' expiry times, and the loss is reported.
+   * Reads a collection into the encoder, and returns its header (a stream's last id and counters),
+   * if any. Below the feature level of release 0.6, a hash loses its fields' expiry times, and the
+   * loss is reported.
    */
   private @Nullable CollectionHeader read(SourceKey key, ValueEncoder value) {
     if (featureLevel >= Levels.V0_6 || key.type() != KeyType.HASH) {

@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * Pipelines an import's single-key writes in batches, and reports their responses in order. A
  * repeated key waits for its earlier write, so that the last value wins.
  *
- * <p>Writes that the connection cannot combine share a transaction with other writes to their
- * group, only to save log entries. If that transaction is rejected, each write is resent
- * individually to get a separate result.
+ * <p>Writes that the connection cannot combine into one Raft log entry share a transaction with
+ * other writes to their group, only to save log entries. If that transaction is rejected, each
+ * write is resent individually to get a separate result.
  */
 final class WritePipeline {
   private static final int BATCH_KEYS = 1_000;
@@ -112,7 +112,8 @@ final class WritePipeline {
     List<Write> single = new ArrayList<>();
     Map<Integer, List<Write>> byGroup = new HashMap<>();
     for (Write write : batch) {
-      // A write that preserves a key's original revision cannot be part of a transaction.
+      // A write that preserves the revision that a key had when it was exported cannot be part of a
+      // transaction.
       write.sharesTransaction =
           write.hasCollectionPages()
               || (needsTransactions && write.key.revision() == 0 && !write.key.name().isEmpty());

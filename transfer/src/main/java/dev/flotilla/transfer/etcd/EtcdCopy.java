@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class EtcdCopy {
   /**
-   * How far the target's revision is raised above the source's, which keeps growing while clients
-   * migrate. The margin is large because each raise compacts the target.
+   * How far {@link #keepTargetRevisionAhead} raises the target's revision above the source's, which
+   * keeps growing while clients migrate. The margin is large because each raise compacts the
+   * target.
    */
   public static final long REVISION_HEADROOM = 1_000_000;
 

@@ -59,8 +59,9 @@ final class TargetWriter {
   }
 
   /**
-   * Deletes the key unless it has a lease in the target. In that case its owner has already
-   * migrated, and the event only reports the end of the old lease in the source.
+   * Deletes the key unless it has a lease in the target. Leased keys are never copied, so such a
+   * key was written by a client that has already switched to the target, and must outlive that
+   * client's old lease in the source.
    */
   void deleteUnlessLeased(ByteString key) throws CopyException, InterruptedException {
     deleteIf(Compare.newBuilder().setKey(key).setTarget(CompareTarget.LEASE).setLease(0));

@@ -18,7 +18,10 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Converts the elements of a Redis collection to and from their JSON form in an export. Invalid
- * input causes an {@link IllegalArgumentException}.
+ * input causes an {@link IllegalArgumentException}. A {@code Value} belongs to a list or set, a
+ * {@code Field} to a hash, a {@code Scored} to a sorted set, an {@code Entry} to a stream, and a
+ * {@code GroupElement} to a stream's consumer group. {@code Elements} says which kind a collection
+ * has.
  */
 final class ElementJson {
   private static final Pattern ID = Pattern.compile("([0-9]+)-([0-9]+)");

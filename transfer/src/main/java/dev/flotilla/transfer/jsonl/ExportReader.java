@@ -19,6 +19,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Reads the values of a JSON Lines export one by one, and checks whether the export is complete.
+ * {@link ExportMarkers} does so by comparing the number of keys with the total on the export's last
+ * line.
  */
 final class ExportReader {
   /** A line length that fits the largest value with every byte escaped. */
@@ -26,7 +28,12 @@ final class ExportReader {
 
   private final ExportMarkers markers = new ExportMarkers();
   private final JsonParser parser;
+
+  /**
+   * Whether the input begins with the blank line that release 0.3 wrote for an export without keys.
+   */
   private final boolean isLegacyEmptyExport;
+
   private boolean isEmpty = true;
   private int line = 1;
 

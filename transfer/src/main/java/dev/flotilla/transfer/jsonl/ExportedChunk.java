@@ -15,8 +15,9 @@ import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
- * A line of {@code flotilla export} that holds a chunk of a Redis collection's elements. The other
- * fields are the same as in {@link ExportedKey}.
+ * A line of {@code flotilla export} that holds a chunk of a Redis collection's elements. Every line
+ * repeats the key's name, type, revision and expiry. A line may also have the {@link ExportMarkers}
+ * fields, by which an import detects a truncated export.
  *
  * @param offset the number of elements in the key's earlier lines
  * @param more whether the key continues on another line

@@ -10,7 +10,7 @@ import tools.jackson.databind.node.ObjectNode;
  * A line of {@code flotilla export} that holds a string key. Field names match the REST API: {@code
  * key} and {@code value} ({@code key_base64} and {@code value_base64} if not UTF-8), {@code
  * revision}, and {@code expires_at_millis} for a key that expires. {@link ExportMarkers} adds two
- * fields for detecting truncation.
+ * fields for detecting truncation: a mark on every line, and the total number of keys on the last.
  *
  * <p>The output of {@code flotilla scan} and {@code get} with {@code -o json}, which uses camel
  * case, is accepted too.

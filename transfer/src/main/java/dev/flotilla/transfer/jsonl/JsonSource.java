@@ -21,7 +21,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** Reads the keys of a JSON Lines export for an import, skipping expired keys. */
+/**
+ * Reads the keys of a JSON Lines export for an import, skipping expired keys. A collection is
+ * exported in chunks of elements, one per line.
+ */
 public final class JsonSource implements KeySource {
 
   private static final String PARTIAL_ADVICE =

@@ -18,8 +18,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes exported keys as JSON Lines. Output cannot be retracted, so the source must not abort
- * reading a value once its first line has been written.
+ * Writes exported keys as JSON Lines. Output cannot be retracted, so the supplier of the keys must
+ * not abort reading a value once its first line has been written.
  */
 public final class JsonTarget implements KeyTarget {
   private static final int BUFFER_BYTES = 64 << 10;

@@ -12,8 +12,8 @@ public final class ChangeBatch {
   static final String NOTIFICATIONS_LOST = "Notifications were lost";
 
   /**
-   * The changed keys. A value is true if the changes left a stream's existing entries intact, apart
-   * from trimming.
+   * The changed keys. A value is true if the changes left a Redis stream's existing entries intact,
+   * apart from trimming.
    */
   final Map<DatabaseKey, Boolean> keys = new LinkedHashMap<>();
 

@@ -24,8 +24,9 @@ public interface ChangeFeed extends AutoCloseable {
   }
 
   /**
-   * Stops inferring missed changes from the server's statistics. Called once a full comparison is
-   * required anyway.
+   * Stops checking the server's command counts for commands that change keys without a
+   * notification, such as FLUSHDB. Called once all keys of source and target must be compared
+   * anyway.
    */
   default void ignoreStatistics() {}
 

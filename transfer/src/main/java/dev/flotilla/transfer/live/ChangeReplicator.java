@@ -14,10 +14,11 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates the changes of one shard during a live Redis migration, and tracks whether the shard
- * is <em>verified</em>: all its keys have been compared, and no change can have been missed since.
- * At cutover, a verified shard needs only its changed keys compared. Keys that exist only in the
- * target are called extras, and pruning deletes them.
+ * Replicates the changes of one shard (the keys of one Redis master) during a live Redis migration,
+ * and tracks whether the shard is <em>verified</em>: all its keys have been compared, and no change
+ * can have been missed since. At cutover, after the application's writers have stopped, a verified
+ * shard needs only its changed keys compared. Keys that exist only in the target are called extras,
+ * and pruning deletes them.
  */
 final class ChangeReplicator implements AutoCloseable {
   private static final int MAX_FAILED_VERIFICATIONS = 3;
@@ -57,14 +58,22 @@ final class ChangeReplicator implements AutoCloseable {
 
   private boolean hasEverLostChanges;
   private boolean hasSkippedChanges;
+
+  /** The heap size of the names in {@code streamsWithGroups}, the streams with consumer groups. */
   private long streamBytes;
+
   private long maxBytes;
   private Findings findings;
   private State state = State.UNVERIFIED;
   private @Nullable String unverifiableReason;
+
+  /** Whether changes were missed since the last full comparison began. */
   private boolean hasLostChanges;
+
   private int failedVerifications;
   private long changes;
+
+  /** The number of keys deleted from the target before the current findings were started. */
   private long deletedEarlier;
 
   ChangeReplicator(
@@ -129,8 +138,9 @@ final class ChangeReplicator implements AutoCloseable {
 
   /**
    * Stops CLIENT TRACKING on the target, which detects other clients' writes, and drops the cached
-   * hashes of the target's lists. An unverified shard may be written with the native protocol,
-   * which tracking would attribute to another client.
+   * element hashes of the target's lists, which such writes would invalidate. An unverified shard
+   * may be written with Flotilla's native protocol, which tracking would attribute to another
+   * client.
    */
   private void stopTracking() {
     targetChanges.close();
@@ -140,6 +150,7 @@ final class ChangeReplicator implements AutoCloseable {
   boolean isVerified() {
     return state == State.VERIFIED
         && unverifiableReason().isEmpty()
+        // Omissions beyond a limit are only counted, so they could not be rechecked.
         && findings.omittedKeys() == findings.omissions.size();
   }
 
@@ -154,6 +165,8 @@ final class ChangeReplicator implements AutoCloseable {
   /**
    * Collects the changes of the source and of the target. Returns whether a client has written to
    * the source.
+   *
+   * @param upToNow whether to wait for all changes that were made before this call
    */
   boolean collectChanges(boolean upToNow) throws InterruptedException {
     if (!upToNow) {
@@ -243,7 +256,8 @@ final class ChangeReplicator implements AutoCloseable {
   /**
    * Copies the dirty keys again.
    *
-   * @param ignoresBackoff whether to include large keys whose next copy is not due yet
+   * @param ignoresBackoff whether to include large keys that are being delayed because copying them
+   *     is expensive
    */
   void repairDirtyKeys(boolean ignoresBackoff) throws InterruptedException {
     dirtyKeys.repair(

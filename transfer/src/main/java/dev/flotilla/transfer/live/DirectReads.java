@@ -43,8 +43,10 @@ public final class DirectReads {
   }
 
   /**
-   * Loads the values into the given keys, which must initially be marked absent.
+   * Loads the values into the given keys, which must not have been read yet, and stay unchanged if
+   * they do not exist.
    *
+   * @param clusterMillis supplies Flotilla's wall-clock time
    * @return the keys that were loaded or confirmed absent, by name
    */
   Map<ByteString, RespKey> read(int database, List<RespKey> keys, LongSupplier clusterMillis) {

@@ -48,7 +48,7 @@ public final class DirectWrites {
               ? null
               : key.withObserver(element -> {
                 if (element.bytes() > maxValueBytes) {
-                  throw new AbandonedValueException(); // the value may be truncated
+                  throw new AbandonedValueException(); // the read from Redis may have truncated it
                 }
               });
         };
@@ -68,7 +68,7 @@ public final class DirectWrites {
       Copier.copy(source, target, CopyProgress.silent());
     } catch (OutageException | RefusalException e) {
       try {
-        target.flush(); // A write in flight must finish before the retry starts.
+        target.flush(); // A write in flight must finish before the caller retries the batch.
       } catch (TransferException flushFailure) {
         // Rethrow the source's failure, because its connection must not be read any further.
         e.addSuppressed(flushFailure);

@@ -17,9 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Tracks the keys of one shard whose copies may be stale during a live Redis migration, and repairs
- * them by copying them again. A key leaves the set once its copy has been read back and found
- * equal, or once it is reported as not copied.
+ * Tracks the keys of one shard (one Redis master) whose copies may be stale during a live Redis
+ * migration, and repairs them by copying them again. A key leaves the set once its copy has been
+ * read back and found equal, or once it is reported as not copied.
  */
 final class DirtyKeys {
   /** The size up to which rewriting a whole key in a pipeline is cheaper than computing a delta. */

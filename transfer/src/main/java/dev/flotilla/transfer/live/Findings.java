@@ -7,12 +7,14 @@ import java.util.Set;
 import java.util.function.BiConsumer;
 
 /**
- * The counts and differences found while copying or comparing one shard in a live Redis migration.
+ * The counts and differences found while copying or comparing one shard (the keys of one Redis
+ * master) in a live Redis migration. Repaired keys differed and were copied again; deleted keys
+ * existed only in the target.
  */
 final class Findings {
   /**
-   * The maximum number of differing keys that are stored to be rechecked at cutover. Further keys
-   * are only counted.
+   * The maximum number of differing keys that are stored to be rechecked at cutover, after the
+   * application's writers have stopped. Further keys are only counted.
    */
   static final int MAX_TRACKED_KEYS = 10_000;
 

@@ -30,8 +30,8 @@ public final class FlotillaChanges implements ChangeFeed {
     /**
      * Opens a watch, and returns an action that cancels it.
      *
-     * @param awaited a position that the watch must report on reaching it; see {@link
-     *     KeyWatch#reportAt}
+     * @param awaited the position at which the watch must report progress, even if no key has
+     *     changed; see {@link KeyWatch#reportAt}
      */
     Runnable open(
         KeyInterval keys, WatchPosition from, WatchPosition awaited, KeyWatch.Listener listener);

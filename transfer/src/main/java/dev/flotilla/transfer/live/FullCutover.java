@@ -8,7 +8,8 @@ import java.util.function.ToLongFunction;
 /**
  * Completes a live Redis migration by comparing and repairing all keys after the application's
  * writers have stopped. The comparison is repeated, up to a limit, until the source has been idle
- * throughout.
+ * throughout. A shard is the keys of one Redis master, and a {@link SourceState} is an INFO reply
+ * of its source.
  */
 final class FullCutover {
   private static final int MAX_COMPARISONS = 3;
@@ -116,9 +117,10 @@ final class FullCutover {
 
   /**
    * Returns whether a shard's source had no writes during the comparison, which could have changed
-   * an already compared key. An unchanged write counter proves this. But some servers have no
-   * counter, and the counter includes keys outside the migration's scope and, on a replica,
-   * expirations. In those cases the proof is a further comparison that finds no difference.
+   * an already compared key. An unchanged write counter ({@code rdb_changes_since_last_save})
+   * proves this. But some servers have no counter, and the counter includes keys outside the
+   * migration's scope and, on a replica, expirations. In those cases the proof is a further
+   * comparison that finds no difference.
    */
   private boolean wasIdle(int shard, int round, boolean foundNoDifference) {
     SourceState current = after.get(shard);

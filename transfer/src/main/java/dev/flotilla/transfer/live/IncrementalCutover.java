@@ -8,8 +8,8 @@ import java.util.function.ToLongFunction;
 
 /**
  * Completes a live Redis migration after the application's writers have stopped, by comparing only
- * the keys that may have changed. Requires verified shards: all keys were compared earlier, and no
- * change has been missed since.
+ * the keys that may have changed. Requires that each shard (the keys of one Redis master) is
+ * verified: all keys were compared earlier, and no change has been missed since.
  */
 final class IncrementalCutover {
   /**
@@ -21,8 +21,8 @@ final class IncrementalCutover {
   private static final int MAX_CONSUMER_GROUP_ROUNDS = 3;
 
   /**
-   * The limit on repair rounds. Keys keep expiring, so a few extra rounds do not indicate an active
-   * writer.
+   * The limit on repair rounds, each of which copies the dirty (changed) keys again. Keys keep
+   * expiring, so a few extra rounds do not indicate an active writer.
    */
   private static final int MAX_REPAIR_ROUNDS = 8;
 
@@ -49,6 +49,8 @@ final class IncrementalCutover {
     List<SourceState> states = inspectSources();
     for (int round = 1; !isStillWritten; round++) {
       long startNanos = host.nanoTime();
+      // Checked keys are all that were read again; rewritten keys are the large keys and streams
+      // among them that differed.
       long rewrittenBefore = sum(shard -> shard.dirtyKeys.rewrittenKeys());
       shards.forEach(ChangeReplicator::markConsumerGroupStreamsDirty);
       if (!repairAll()) {
@@ -71,8 +73,8 @@ final class IncrementalCutover {
     if (findings.stream().anyMatch(Findings::mayHaveEvictedKeys)) {
       return Optional.empty();
     }
-    // No server counts keys by prefix, so with a prefix use the count from the last full
-    // comparison.
+    // No server counts keys by prefix, so a migration that is limited to a prefix uses the count
+    // from the last full comparison.
     long counted =
         shards.getFirst().copy.scope.prefix().isEmpty()
             ? PassProgress.countKeys(shards)
@@ -125,8 +127,9 @@ final class IncrementalCutover {
 
   /**
    * Returns whether stream consumers may still be active. Consumers trigger no notifications, so
-   * the source's write counter must rule them out. If there is no counter, or it includes other
-   * keys, two reads of the consumer groups must agree instead.
+   * the source's write counter ({@code rdb_changes_since_last_save} in INFO) must rule them out. If
+   * there is no counter, or it includes other keys, two reads of the consumer groups must agree
+   * instead.
    */
   private boolean mayHaveUnreportedWrites(
       List<SourceState> before, List<SourceState> after, boolean readingsAgree) {

@@ -9,7 +9,10 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One scan over all keys of a shard in a live Redis migration, which copies or compares them. */
+/**
+ * One scan over all keys of a shard (one Redis master) in a live Redis migration, which copies or
+ * compares them.
+ */
 final class KeyspacePass {
   /** Callbacks that let the caller interleave other work with a pass. */
   interface Observer {
@@ -59,7 +62,8 @@ final class KeyspacePass {
   /**
    * Compares all keys of both sides. Returns false if the observer stopped the pass.
    *
-   * @param before the result of {@link ShardCopy#beginScan}
+   * @param before the source's INFO reply at the start of the scan, from {@link
+   *     ShardCopy#beginScan}
    */
   boolean compareAll(SourceState before, Observer observer) throws InterruptedException {
     List<Integer> sourceDatabases = copy.withRetries(() -> copy.source.databases(before));
@@ -82,6 +86,8 @@ final class KeyspacePass {
       if (seen < 0) {
         return false;
       }
+      // If the scan returned fewer keys than the source counts, concurrent changes may explain
+      // that.
       if (copy.withRetries(() -> copy.source.checkScan(database, seen, before)).isPresent()) {
         long possible = seen + observer.changes();
         copy.withRetries(() -> copy.source.checkScan(database, possible, before))
@@ -172,8 +178,8 @@ final class KeyspacePass {
     if (deletesTargetOnlyKeys
         && copy.hasSameDataset(inspectSource())
         && findings.sourceProblems.isEmpty()) {
-      // A copy that expires slightly after its original must not count as a deletion, which would
-      // suggest an active writer.
+      // Count only long-lived keys (those not about to expire). A copy that expires slightly after
+      // its original must not count as a deletion, which would suggest an active writer.
       int longLived = copy.longLivedInTarget(database, keys).size();
       long deleted =
           copy

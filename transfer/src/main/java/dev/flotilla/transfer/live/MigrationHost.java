@@ -20,8 +20,9 @@ public interface MigrationHost {
   void beginWriting();
 
   /**
-   * Makes Ctrl-C request the cutover instead of ending the process. The returned supplier reports
-   * whether it has been pressed.
+   * Makes Ctrl-C request the cutover (the final comparison, after the application's writers have
+   * stopped) instead of ending the process. The returned supplier reports whether it has been
+   * pressed.
    */
   BooleanSupplier installStopHandler();
 

@@ -12,7 +12,8 @@ import java.util.TreeMap;
 
 /**
  * Reports the keys that a live Redis migration could not copy, and decides and prints whether
- * source and target are equal.
+ * source and target are equal at cutover (the final comparison, after the application's writers
+ * have stopped).
  */
 public final class MigrationReport {
   private static final int MAX_REPORTED_KEYS = 1_000;

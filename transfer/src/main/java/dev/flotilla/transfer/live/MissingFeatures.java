@@ -57,6 +57,7 @@ final class MissingFeatures {
   /**
    * Returns why the expiry times of hash fields cannot be copied, or null if they can.
    *
+   * @param link the connection to the target
    * @param key any migrated key, for probe commands that change nothing
    */
   static @Nullable String fieldExpiryLossReason(

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Tracks the progress of a live migration's scan over all shards, relative to the source's number
- * of keys.
+ * Tracks the progress of a live migration's scan over all shards (one per Redis master), relative
+ * to the source's number of keys.
  */
 final class PassProgress {
   /**
@@ -28,7 +28,9 @@ final class PassProgress {
     this.expectedWork = countKeys(shards) * (scansTarget ? 1 + TARGET_SCAN_COST : 1);
   }
 
-  /** Counts the keys in the migrated databases, ignoring any prefix filter. */
+  /**
+   * Counts the keys in the migrated databases, even if the migration is limited to a key prefix.
+   */
   static long countKeys(List<ChangeReplicator> shards) throws InterruptedException {
     long keys = 0;
     Set<RedisEndpoint> counted = new HashSet<>();

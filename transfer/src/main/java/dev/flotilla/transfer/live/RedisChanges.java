@@ -133,7 +133,9 @@ public final class RedisChanges implements ChangeFeed {
 
   @Override
   public ChangeBatch take(boolean upToNow) throws InterruptedException {
-    // The batch is taken last, so that a failure of the calls before it loses nothing.
+    // Catching up waits until all earlier notifications have arrived. The batch is taken last, so
+    // that a failure of the calls before it loses nothing. Its loss reason says why changes may
+    // have been missed.
     ChangeSubscription active = Objects.requireNonNull(subscription);
     String lossReason;
     if (failovers == source.failovers() && active.catchUp()) {

@@ -15,7 +15,8 @@ import java.util.stream.IntStream;
  * cutover (a final comparison after the application's writers have stopped). A Redis Cluster has
  * one shard per master; any other server is a single shard. A shard is verified if all its keys
  * were compared and no change has been missed since, so that the cutover compares only its changed
- * keys.
+ * keys. {@link Findings} are the counts and differences from a pass over a shard's keys, and the
+ * {@link MigrationHost} is the operator's terminal and the clock.
  */
 public final class RedisMigration implements AutoCloseable {
   /**

@@ -84,6 +84,8 @@ public sealed class RedisSource permits FlotillaSource {
   /**
    * Waits until a replica receives data from its master, and returns a message if it does not. A
    * replica reports its link as up long after the master has become unresponsive.
+   *
+   * @param host provides the sleep between polls
    */
   Optional<String> awaitMaster(MigrationHost host) throws InterruptedException {
     SourceState earlier = state();
@@ -166,7 +168,10 @@ public sealed class RedisSource permits FlotillaSource {
     return sizes;
   }
 
-  /** Waits until every acknowledged write is visible to the change feed. */
+  /**
+   * Waits until every acknowledged write is visible to the migration's subscription to key changes.
+   * Only a Flotilla source needs to wait.
+   */
   void awaitAcknowledgedWrites() {}
 
   /** Counts the keys of the scope's databases. */

@@ -7,9 +7,11 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Interleaves, on one thread, a live Redis migration's full scans with rounds that replicate the
- * changes of all shards. A scan verifies a shard by comparing all its keys, so that the cutover
- * (the final comparison, after the writers stop) needs to compare only the changed keys.
+ * Interleaves, on one thread, a live Redis migration's full scans with rounds that copy the changed
+ * (dirty) keys of all shards (Redis masters) again. A scan verifies a shard by comparing all its
+ * keys, so that the cutover (the final comparison, after the application's writers stop) needs to
+ * compare only the changed keys. The {@link MigrationHost} is the operator's terminal and the
+ * clock.
  */
 final class ReplicationLoop {
   private static final Duration INTERVAL = Duration.ofMillis(200);

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Copies and compares batches of keys between the source and the target of a live Redis migration,
- * retrying through outages. The source is never modified. A Redis Cluster has one instance per
- * master.
+ * retrying through outages. One side is Flotilla, which is the target of an import. The source is
+ * never modified. A Redis Cluster has one instance per master. Opening a key ({@link RespKey})
+ * reads its type, expiry time and first page of elements.
  */
 public final class ShardCopy implements AutoCloseable {
   private static final int MAX_BATCH_KEYS = 1_000;
@@ -64,9 +65,22 @@ public final class ShardCopy implements AutoCloseable {
   final SourceState initialState;
 
   final FailoverMonitor failovers;
+
+  /**
+   * The key names seen at the source, which distinguish copies from keys that originated in the
+   * target.
+   */
   final CopiedNames copiedKeyNames;
+
+  /**
+   * The element hashes of long lists in the target, so that {@link #writeDelta} need not read those
+   * lists again.
+   */
   final ListHashCache listHashCache = new ListHashCache();
+
+  /** The operator's terminal and the clock. */
   private final MigrationHost host;
+
   private BiConsumer<Integer, RespKey> readListener = (_, _) -> {};
   private int batchKeys = FIRST_BATCH_KEYS;
   private @Nullable DirectWrites directWrites;
@@ -83,8 +97,8 @@ public final class ShardCopy implements AutoCloseable {
   private boolean hasSeenKeyOutsidePrefix;
 
   /**
-   * The state of the source that reported the keys being processed, through a scan or
-   * notifications.
+   * The source's state at the last {@link #beginScan}, which identifies the server process that
+   * reported the keys being copied.
    */
   private SourceState atScanStart;
 
@@ -411,8 +425,8 @@ public final class ShardCopy implements AutoCloseable {
         copiedKeyNames.add(database, key.name());
       }
     }
-    // Adapt the batch size to the values, because a value that exceeds the reply memory limit is
-    // transferred twice.
+    // Adapt the batch size to the values. If a batch's replies exceed their memory limit, some
+    // keys' first pages are dropped and must be transferred again.
     long fitting = keys.stream().filter(key -> !key.wasFirstPageDropped()).count();
     if (fitting < keys.size() - 1) {
       batchKeys = (int) Math.max(1, fitting / 2);

@@ -38,8 +38,9 @@ final class TargetChanges implements AutoCloseable {
   private long evictedKeys;
 
   /**
-   * The number of times that the balancer had started the watch that feeds its invalidations, as of
-   * the subscription; a restart may lose some. Null for Redis, and for a balancer of release 0.5.
+   * A Flotilla balancer derives its invalidations from an internal watch, and may lose some when
+   * that watch restarts. This field is the watch's start count when tracking began, or null for
+   * Redis and for a balancer of release 0.5.
    */
   private volatile @Nullable String watchStarts;
 
@@ -98,11 +99,11 @@ final class TargetChanges implements AutoCloseable {
   }
 
   /**
-   * Returns the changes since the previous call. After a batch that reports missed changes, all
-   * batches are empty until the next subscription.
+   * Returns the changes since the previous call. After a batch that reports missed changes (a loss
+   * reason), all batches are empty until the next subscription.
    *
-   * @param upToNow whether lagging invalidations count as an outage, so that the caller waits for
-   *     them
+   * @param upToNow whether to throw a retryable {@link OutageException} if invalidations lag, so
+   *     that the caller waits for them
    */
   ChangeBatch take(boolean upToNow) throws InterruptedException {
     ChangeSubscription active = subscription;

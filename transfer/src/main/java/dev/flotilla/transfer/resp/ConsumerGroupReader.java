@@ -65,8 +65,9 @@ final class ConsumerGroupReader {
   private void readConsumers(ByteString group, Consumer<Element> elements) {
     for (Reply consumer : list("XINFO", "CONSUMERS", key, group)) {
       ByteString name = bytes(RedisReplies.fields(consumer).getOrDefault("name", Reply.NULL));
-      // Entries released by XNACK have no consumer. In a migrated stream a consumer with an empty
-      // name owns them, and is skipped here.
+      // Redis's XNACK releases a pending entry from its consumer. A stream that a migration has
+      // written assigns such entries to a placeholder consumer with an empty name, which is skipped
+      // here.
       if (!name.isEmpty()) {
         // The consumer counts as seen just now, and its active time is unset (-1).
         elements.accept(new Element.Consumer(group, name, clockMillis.getAsLong(), -1));
@@ -98,7 +99,8 @@ final class ConsumerGroupReader {
     if (!(reply instanceof Reply.Failure)) {
       return RedisReplies.items(reply);
     }
-    // A group that is destroyed while it is read counts as empty, until that change is copied.
+    // A group that is destroyed while it is read counts as empty. The live migration that reads it
+    // is notified of that change, and reads the key again.
     if (!text(reply).startsWith("NOGROUP")) {
       errorHandler.accept(reply);
     }

@@ -11,9 +11,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates the target's copy of a large Redis collection by writing only the elements that differ
- * from the source. Keyspace notifications identify keys but not elements, so both sides are still
- * read in full, except for the old entries of a stream that has only grown or been trimmed.
+ * Updates the target's copy of a large Redis collection during a live migration, by writing only
+ * the elements that differ from the source. Keyspace notifications identify keys but not elements,
+ * so both sides are still read in full, except for the old entries of a stream that has only grown
+ * or been trimmed.
  */
 public final class DeltaSync {
   /** The state of the copy after the sync. */
@@ -47,8 +48,8 @@ public final class DeltaSync {
   private long surplusBytes;
 
   /**
-   * Whether a pending entry has already been trimmed from the copy, in which case XCLAIM cannot
-   * make it pending.
+   * Whether a stream entry that is pending in one of the source's consumer groups has already been
+   * trimmed from the copy, in which case XCLAIM cannot make it pending there.
    */
   private boolean needsTrimmedEntry;
 

@@ -29,8 +29,10 @@ final class ElementHashes {
   }
 
   /**
-   * Hashes the properties of an element that a copy preserves, which excludes the timestamps in
-   * consumer groups.
+   * Hashes the properties of an element that copying it to another server preserves, which excludes
+   * the timestamps in consumer groups.
+   *
+   * @param position the element's index if its order matters, or otherwise 0
    */
   static long hash(KeyType type, Element element, long position) {
     HashStream64 hash = HASHER.hashStream().putLong(position);
@@ -59,7 +61,10 @@ final class ElementHashes {
     return hash.getAsLong();
   }
 
-  /** Removes a HyperLogLog's cached cardinality, which PFCOUNT updates without a notification. */
+  /**
+   * Removes a HyperLogLog's cached cardinality, which PFCOUNT updates without a keyspace
+   * notification.
+   */
   private static ByteString withoutCachedCount(ByteString string) {
     return string.size() > CACHED_COUNT_END
             && string.byteAt(0) == 'H'

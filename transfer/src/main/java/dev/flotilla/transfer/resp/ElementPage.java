@@ -26,8 +26,9 @@ record ElementPage(List<Element> elements, @Nullable String next) {
   static final String START = "0";
 
   /**
-   * Returns the command that reads a page. A stream is read only up to {@code lastId}, so that its
-   * entries match the counters read earlier even if it grows.
+   * Returns the command that reads a page. A stream is read only up to {@code lastId}, its last id
+   * when the caller read its metadata, so that the entries match that metadata even if the stream
+   * grows.
    */
   static List<ByteString> request(
       KeyType type, ByteString key, String from, int count, TreeStream.Id lastId) {

@@ -8,7 +8,8 @@ import org.jspecify.annotations.Nullable;
  * Pages through a Redis list whose indexes shift as clients push and pop at its head. Pages
  * overlap, and each resumes after the previous page's last element; a page that lacks this element
  * is a miss. An unchanged list is read exactly. A changing list is usually read without a gap, so
- * that {@link ListSync} need not rewrite its middle.
+ * that {@link ListSync}, which updates a copy of the list on another server, has to rewrite only
+ * the copy's ends.
  */
 final class ListCursor {
   private static final int OVERLAP_DIVISOR = 16;

@@ -9,12 +9,13 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Updates the target's copy of a long Redis list by keeping one run of elements that both sides
- * share, and replacing everything before and after it. A list used as a queue thus costs writes
- * only for its pushes and pops.
+ * Updates a copy of a long Redis list during a live migration, which copies a key again whenever a
+ * keyspace notification from the source server reports a change. Keeps one run of elements that
+ * source and target share, and replaces everything before and after it. A list used as a queue thus
+ * costs writes only for its pushes and pops.
  *
- * <p>The source is still read in full. A keyspace notification does not say how many elements were
- * pushed or popped, and values may repeat, so equal ends would not prove that the middle is equal.
+ * <p>The source is still read in full. A notification does not say how many elements were pushed or
+ * popped, and values may repeat, so equal ends would not prove that the middle is equal.
  */
 public final class ListSync {
   /** The number of consecutive equal elements that identifies the shared run. */
@@ -65,6 +66,10 @@ public final class ListSync {
     return targetHashes;
   }
 
+  /**
+   * Updates the copy. {@code FAILED} means that the whole key must be copied instead, and {@code
+   * DIFFERS} that the updated copy did not pass verification.
+   */
   public Result run() {
     RespKey copy = original.reopenAt(target);
     long length = copy.size();
@@ -77,7 +82,8 @@ public final class ListSync {
     }
     writer.copyExpiry(original, copy);
     writer.flush();
-    // The prefetched first page of a busy queue has become stale while the copy was read.
+    // The original's first elements were read when it was opened. In a busy queue, they have become
+    // stale while the copy was read.
     original.discardFirstPage();
     original.read(this::accept);
     if (stage == Stage.HEAD) {

@@ -7,8 +7,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client for one Redis-compatible server, with a main connection that is opened on demand. After
- * a broken connection or {@link #close}, the next call reconnects.
+ * A client for one Redis-compatible server in a migration of keys between servers, with a main
+ * connection that is opened on demand. After a broken connection or {@link #close}, the next call
+ * reconnects.
  */
 public final class RedisEndpoint implements AutoCloseable {
   /**

@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A blocking RESP2 connection for live migrations. Replies use bounded memory, regardless of how
- * much data the server sends.
+ * A blocking RESP2 connection for migrating keys between running servers. Replies use bounded
+ * memory, regardless of how much data the server sends. Transient failures throw {@link
+ * OutageException}, and permanent ones {@link RefusalException}.
  */
 public final class RedisLink implements AutoCloseable {
   public static final Duration CALL_TIMEOUT = Duration.ofSeconds(30);

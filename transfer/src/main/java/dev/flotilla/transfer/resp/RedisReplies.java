@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Extracts typed values from Redis replies. A reply of an unexpected type causes a {@link
- * RefusalException}, which aborts the migration.
+ * Extracts typed values from Redis replies during a migration of keys between servers. A reply of
+ * an unexpected type causes a {@link RefusalException}, which aborts the migration.
  */
 public final class RedisReplies {
   private RedisReplies() {}

@@ -22,9 +22,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one key from a Redis-compatible server during a live migration, and compares it with its
- * copy. Keys are opened in batches, which pipeline the reads of their types, expiry times and first
- * pages of elements.
+ * Reads one key from a Redis-compatible server during a live migration (which copies keys from a
+ * source to a target server, and again whenever they change), and compares it with its copy. Keys
+ * are opened in batches, which pipeline the reads of their types, expiry times and first pages of
+ * elements.
  */
 public final class RespKey {
   /**
@@ -59,8 +60,8 @@ public final class RespKey {
   private @Nullable ElementPage firstPage;
 
   /**
-   * The expiry time computed by adding the TTL to {@link #clockMillis}, or 0 if the key does not
-   * expire.
+   * The expiry time computed by adding the TTL to {@link #clockMillis} (the target's clock), or 0
+   * if the key does not expire.
    */
   private long expiryFromTtlMillis;
 
@@ -138,8 +139,8 @@ public final class RespKey {
   }
 
   /**
-   * Fills an absent key with a complete value that was read by other means. Streams are not
-   * supported.
+   * Fills an instance created by {@link #absent} with a complete value that the caller has already
+   * read. Streams are not supported.
    *
    * @param expiresAtMillis the expiry time on the server's clock, or 0 if the key does not expire
    * @param serverMillis the server's current time
@@ -325,8 +326,8 @@ public final class RespKey {
   }
 
   /**
-   * Returns the expiry time for a copy, which preserves the absolute time if both clocks agree, and
-   * otherwise the TTL.
+   * Returns the expiry time for a copy, which preserves the absolute time if this server's clock
+   * agrees with the target's, and otherwise the TTL.
    */
   long expiresAtMillis() {
     return serverExpiryMillis > 0

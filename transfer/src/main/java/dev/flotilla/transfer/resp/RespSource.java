@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a batch of keys opened in one Redis database to a {@link KeySource}, skipping absent and
- * unreadable keys.
+ * Supplies a batch of keys from one database of a Redis-compatible server as the source of a copy,
+ * skipping absent and unreadable keys.
  */
 public final class RespSource implements KeySource {
   private final int database;
@@ -46,6 +46,8 @@ public final class RespSource implements KeySource {
   private static @Nullable CollectionHeader read(RespKey key, Consumer<Element> elements) {
     key.read(elements);
     if (key.type() == null) {
+      // The key vanished or became unreadable during the read. The copy continues with the next
+      // key.
       throw new AbandonedValueException();
     }
     return key.type() == KeyType.STREAM ? key.stream().header() : null;

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Replaces keys in one database of a Redis-compatible server. Retrying a write is safe, because
- * each key is rewritten from scratch.
+ * Replaces keys in one database of a Redis-compatible server with copies from a source server.
+ * Retrying a write is safe, because each key is rewritten from scratch.
  *
  * <p>A stream's consumer groups must be supplied before its entries. XCLAIM can make only an
  * existing entry pending, and the source may have trimmed that entry. So a placeholder for each

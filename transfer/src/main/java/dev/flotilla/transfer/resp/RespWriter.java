@@ -19,8 +19,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Translates a live migration's changes to keys into Redis commands, and sends them in pipelines of
- * bounded size.
+ * Writes keys to the target server of a live migration: translates their changes into Redis
+ * commands, and sends them in pipelines of bounded size. Expiry times of keys are sent as TTLs if
+ * the target does not reveal its time.
  */
 public final class RespWriter {
   private static final int MAX_PIPELINE_BYTES = 1 << 20;
@@ -28,7 +29,7 @@ public final class RespWriter {
 
   /**
    * The size up to which elements are appended to a command. Even with one more element of maximum
-   * size, the command stays within the limit for a single write.
+   * size, the command stays within Flotilla's size limit for a single write.
    */
   private static final int MAX_COMMAND_BYTES = 256 << 10;
 
@@ -74,8 +75,8 @@ public final class RespWriter {
   }
 
   /**
-   * Returns the streams whose consumer groups Flotilla rejected because the cluster's upgrade is
-   * not finalized.
+   * Returns the streams whose consumer groups a Flotilla target rejected, because it enables that
+   * feature only once a rolling upgrade from an older release is finalized.
    */
   Set<ByteString> streamsWithRejectedConsumerGroups() {
     return streamsWithRejectedConsumerGroups;

@@ -28,7 +28,7 @@ public interface CacheEvents {
 
   /**
    * Records that all of a group's records were dropped, because its leader did not recognise the
-   * cache's position in the invalidation log.
+   * cache's position in the leader's log of changed keys.
    */
   default void onGroupInvalidated() {}
 

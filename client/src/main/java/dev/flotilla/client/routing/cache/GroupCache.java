@@ -19,6 +19,9 @@ import org.jspecify.annotations.Nullable;
  * the records that the response brought.
  */
 final class GroupCache {
+  /**
+   * A position in the invalidation log, with the cache's {@link GroupCache#logEpoch} at that time.
+   */
   record Cursor(long logEpoch, long position) {}
 
   /**
@@ -51,8 +54,8 @@ final class GroupCache {
   private final CacheEvents events;
 
   /**
-   * The leader's voters and its random number for the current term, from the last response, or null
-   * before the first.
+   * The voters that the leader named in its last response, and a random number that uniquely
+   * identifies its term, or null before the first response.
    */
   private @Nullable Leadership leadership;
 
@@ -84,7 +87,7 @@ final class GroupCache {
     return term;
   }
 
-  /** Returns the leader's clock, as last reported. */
+  /** Returns the group's time, against which keys expire, as the leader last reported it. */
   long groupMillis() {
     return groupMillis;
   }

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
  * cache. Within a data centre only one round runs at a time. Rounds that involve a distant node
  * (one at another site) are pipelined, or each read would wait for two. "Journal" is the wire name
  * of the leader's invalidation log, and a fill number identifies the response that brought a cached
- * record.
+ * record. A read that the cache cannot serve falls back to the ordinary path, a normal query to the
+ * leader.
  */
 final class GroupRollCaller {
   private static final int TIMEOUT_MILLIS = 1_000;
@@ -96,8 +97,8 @@ final class GroupRollCaller {
   long refreshIntervalNanos;
 
   /**
-   * The start of the last round that confirmed the current invalidation log; valid if {@link
-   * #isConfirmed}.
+   * The start of the last round that a majority confirmed since the cache was last reset; valid if
+   * {@link #isConfirmed}.
    */
   private long confirmedNanos;
 
@@ -152,7 +153,8 @@ final class GroupRollCaller {
   // ---- starting a round ----
 
   /**
-   * Starts a round if the leader is known. Returns whether other groups should wait for its end.
+   * Starts a round if the leader is known. Returns whether other groups should delay their next
+   * rounds until this one ends, so that the rounds of all groups begin together and share messages.
    */
   boolean startRound(long nowNanos) {
     lastRoundStartNanos = nowNanos;
@@ -248,8 +250,8 @@ final class GroupRollCaller {
   }
 
   /**
-   * Queries as many voters as the majorities still need, or all of them when hedging. Returns false
-   * if too few voters remain.
+   * Queries as many voters as a majority (of each configuration, during joint consensus) still
+   * needs, or all of them when hedging. Returns false if too few voters remain.
    */
   private boolean queryVoters(RollCallRound current) {
     Leadership leadership =

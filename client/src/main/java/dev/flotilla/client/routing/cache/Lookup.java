@@ -30,7 +30,11 @@ public abstract class Lookup {
    */
   boolean needsOlderRecords;
 
-  /** The cache's fill number (its count of leader responses) when the read arrived. */
+  /**
+   * The cache's fill number (its count of leader responses) when the read arrived. Each cached
+   * record has the number of the response that brought it, so records with a higher number were
+   * cached later.
+   */
   long fillNumberAtArrival;
 
   /** The cache's fill number when the read last began to wait. */
@@ -61,8 +65,8 @@ public abstract class Lookup {
   }
 
   /**
-   * Returns whether to read this key's record. If not, the read gets only the clock of the key's
-   * group.
+   * Returns whether to read this key's record. If not, the read gets only the current time of the
+   * key's group, against which its keys expire.
    */
   protected boolean needsRecord(int index) {
     return true;

@@ -82,8 +82,9 @@ final class RollCallRound {
 
   boolean leaderHasAnswered;
 
-  // The cache's state as of the leader's response, copied because later rounds may change it before
-  // this round is confirmed. The epoch changes when the cache's invalidation log is reset.
+  // The voters and term that the leader reported, and the cache's epoch, which changes whenever the
+  // cache loses its cursor and drops the group's records. They are copied because later rounds may
+  // change them before this round is confirmed.
   @Nullable Leadership leadership;
   long term;
   long logEpoch;
@@ -91,7 +92,10 @@ final class RollCallRound {
   /** Whether all voters have been queried, because one was slow. */
   boolean hedged;
 
-  /** Whether the reads of other groups wait for this round to end. */
+  /**
+   * Whether other groups delay their next rounds until this one ends, so that the rounds of all
+   * groups begin together and share messages.
+   */
   boolean blocksOtherGroups;
 
   /** Whether this round has taken so long that the group's reads bypass the cache. */

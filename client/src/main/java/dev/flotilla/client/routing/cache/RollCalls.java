@@ -30,9 +30,9 @@ import org.jspecify.annotations.Nullable;
  * loop may use an instance. Roll calls need the feature level (the cluster-wide version that
  * enables new formats) of release 0.5.
  *
- * <p>The rounds of all groups begin together, so that each node gets one message for all of them. A
- * slow group delays the others only until the next periodic check, and a group at another site not
- * at all.
+ * <p>A round is one roll call of one group. The rounds of all groups begin together, so that each
+ * node gets one message for all of them. A slow group delays the others only until the next
+ * periodic check, and a group at another site not at all.
  */
 public final class RollCalls {
   /** How old the records of {@link #readStale} may be, unless the nodes are at other sites. */
@@ -61,8 +61,8 @@ public final class RollCalls {
   private static final long STALE_REFRESH_NANOS = STALE_BOUND.toNanos() / 3;
 
   /**
-   * How long background rounds continue after the last speculative or stale read. This is also the
-   * maximum staleness of a speculative read.
+   * How long background rounds continue (a group stays warm) after the last speculative or stale
+   * read. This is also the maximum staleness of a speculative read.
    */
   private static final long WARM_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -144,8 +144,8 @@ public final class RollCalls {
   // ---- reads ----
 
   /**
-   * Starts a linearizable read. Returns false, and never calls back, if the read needs the ordinary
-   * path.
+   * Starts a linearizable read. Returns false, and never calls back, if the read needs an ordinary
+   * query to the leader.
    */
   public boolean read(Lookup lookup) {
     lookup.fillNumberAtArrival = fillNumber;
@@ -188,6 +188,7 @@ public final class RollCalls {
         return false;
       }
       lookup.records[i] = record;
+      // Cache hits are reported to a leader that needs them for LRU eviction.
       group.servedKeys.add(lookup.hashes[i]);
     }
     lookup.groupMillis = millis;
@@ -349,7 +350,7 @@ public final class RollCalls {
     }
     CachedRecord record = cache.read(address, hash, key);
     if (layout.level() < Levels.V0_5) {
-      // the group's clock is unknown without roll calls
+      // Keys expire by the group's replicated clock, which is unknown without roll calls.
       return record.expiresAtMillis() == 0 ? record : null;
     }
     keepWarm(group, SPECULATIVE_REFRESH_NANOS, now);

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Collects the hashes of the keys that a balancer's cache has served for one group. The leader sees
  * none of these reads, and would otherwise consider the hottest keys unused when it evicts keys
- * under a storage quota. The hashes are piggybacked on the cache's polls of the leader's
- * invalidation log ({@link ReadJournal}). No memory is allocated until the leader requests them.
+ * under a storage quota. The hashes are piggybacked on the cache's polls of the leader's log of
+ * changed keys ({@link ReadJournal}). No memory is allocated until the leader requests them.
  */
 final class ServedKeys {
   private static final int CAPACITY = 1 << 12;

@@ -9,7 +9,7 @@ import java.util.concurrent.TimeUnit;
 /**
  * Samples the slots of the reads that a balancer's cache has served, so that the leader still
  * detects hot slots, and slot migrations still yield to client traffic. The samples are piggybacked
- * on the cache's polls of the leader's invalidation log ({@link ReadJournal}).
+ * on the cache's polls of the leader's log of changed keys ({@link ReadJournal}).
  */
 final class ServedSlots {
   /** The sample size, large enough that a single sample cannot make a slot appear hot. */

@@ -33,6 +33,7 @@ final class VoterSelector {
     this.nodes = nodes;
   }
 
+  /** Returns the round-trip time to a node, or 0 within a data centre. */
   long wanRttNanos(int node) {
     return RoundTrip.wanRtt(nodes.to(node).roundTripNanos());
   }

@@ -108,6 +108,7 @@ final class BatchCall {
     private int lowestSlot = Slots.COUNT;
 
     boolean canAdd(KvRequest.Write write) {
+      // A write is combinable if its response carries no value.
       return write.combinable()
           && writes.getFirst().combinable()
           && writes.size() < MAX_WRITES

@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 final class CachedCall extends Lookup {
   /**
    * The shortest timeout for which the cache is used, because a roll call may stall for a while
-   * before its reads fall back.
+   * before the reads that wait for it are sent to the leader.
    */
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
@@ -102,7 +102,8 @@ final class CachedCall extends Lookup {
       return KvAnswer.Failed.wrongType(group, term, record.type());
     }
     ByteString value = record.value();
-    // groupMillis is the group's clock. The change revision also counts changes of only the expiry.
+    // groupMillis is the group's current time, to which expiry times refer. The revision is that of
+    // the value, while the change revision also covers expiry changes.
     return new KvAnswer.Found(
         group,
         term,

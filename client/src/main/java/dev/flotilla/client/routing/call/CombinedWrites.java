@@ -25,7 +25,10 @@ final class CombinedWrites {
       long startNanos,
       CompletableFuture<KvAnswer> answer) {}
 
-  /** Reports a batch's waits and retries to the callers that have no answer yet. */
+  /**
+   * Reports a batch's waits and retries to each unanswered write's {@link PhaseTimer}, which breaks
+   * down that write's latency.
+   */
   private record SharedTimer(List<Pending> writes) implements RetryPolicy {
     @Override
     public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {

@@ -51,7 +51,8 @@ public final class GroupCommit<T> {
   private long delayNanos = MIN_DELAY_NANOS;
 
   /**
-   * The number of writes in flight in the current generation. Each timeout starts a new generation.
+   * The number of writes in flight that were sent in the current generation. A new generation
+   * starts whenever the queue has waited for {@code delayNanos}.
    */
   private int inFlight;
 

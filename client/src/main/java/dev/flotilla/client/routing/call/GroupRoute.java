@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupRoute {
   /**
-   * The attempt limit for large reads, which retry for seconds because a node's lack of memory for
-   * them is transient.
+   * The attempt limit for reads with large responses. A node rejects such reads while it lacks
+   * memory for them, which is transient, so they retry for seconds.
    */
   private static final int LARGE_ATTEMPTS = 200;
 

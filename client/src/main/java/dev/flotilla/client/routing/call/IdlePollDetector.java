@@ -1,9 +1,10 @@
 package dev.flotilla.client.routing.call;
 
 /**
- * Detects when the watches of a group have seen no new log entry for so long that the leader should
- * be checked, because a leader that is partitioned from its group still serves their polls. A long
- * poll checks the leader while it waits, but short polls end too early for that. Thread-safe.
+ * Detects when a group's watches, which poll for key changes, have seen no new log entry for so
+ * long that the router should search for a newer leader. A leader that is partitioned from its
+ * group still serves their polls. A long poll triggers this check while it waits, but short polls
+ * end too early for that. Thread-safe.
  */
 final class IdlePollDetector {
   private long newestIndex;

@@ -43,7 +43,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** The encoded request, which changes between attempts only for a read. */
   private volatile ByteString body;
 
-  /** The session that numbered the command, or null if the caller did or this is a query. */
+  /** The session that assigned the sequence number; null if the caller did, or for a read. */
   private final @Nullable ClientSession session;
 
   private final long sessionSeq;
@@ -269,7 +269,8 @@ final class RouteCall<A extends GroupAnswer> {
       router.events.redirected(group.id);
     }
     if (toWait == RetryReason.KEY_LOCKED) {
-      // A retried read names the lock that blocked it, so that later locks cannot starve it.
+      // A retried read names the transaction lock that blocked it, so that later locks cannot
+      // starve it.
       body = request.encodeAfterLock(body, reply);
     }
     if (toWait != null) {

@@ -146,7 +146,8 @@ final class RouteTable implements LiveLayout {
   }
 
   /**
-   * Replaces the configured addresses by those of a layout, and adopts it if its epoch is newer.
+   * Replaces the configured addresses by those of a layout that was fetched again because node
+   * addresses may have changed. Adopts that layout if its epoch is newer.
    */
   synchronized void onRediscovered(Layout found) {
     for (GroupView group : found.groups()) {
@@ -156,7 +157,8 @@ final class RouteTable implements LiveLayout {
         route.members.reconfigure(group.members());
       }
     }
-    // At the same epoch, the discovered groups may be older than those from the metadata group.
+    // At the same epoch, this layout's groups may be older than those that the metadata group has
+    // supplied through learn().
     if (found.slots().epoch() > state.layout.slots().epoch()) {
       learn(found);
     }

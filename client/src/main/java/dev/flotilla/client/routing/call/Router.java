@@ -220,6 +220,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
         : KvService.super.executeAll(requests, call);
   }
 
+  /**
+   * Executes a write that may share a batch with other callers' writes. The timer records where its
+   * latency is spent.
+   */
   @Override
   public CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer phaseTimer) {
     return combinedWrites.accepts(write) && combinesWrites(CallOptions.DEFAULT)
@@ -238,10 +242,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /**
-   * Rejects further transactions and attempts. Completes when those in progress have resolved their
-   * locks, which they do after responding. If the connections close earlier, the keys stay locked
-   * until the lock resolver (the task on the nodes that finishes abandoned transactions) finds
-   * them.
+   * Rejects new transactions and retries of running ones. Completes when those in progress have
+   * released their locks, which they do after responding. If the connections close earlier, the
+   * keys stay locked until the lock resolver (the task on the nodes that finishes abandoned
+   * transactions) finds them.
    */
   public CompletableFuture<Void> closeTransactions() {
     return transactions.close();
@@ -355,7 +359,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /**
-   * Replaces the configured addresses by those of a layout, and adopts it if its epoch is newer.
+   * Replaces the initial node addresses by those of a layout that was fetched again because they
+   * may have changed. Adopts that layout if its epoch is newer.
    */
   public void onRediscovered(Layout layout) {
     table.onRediscovered(layout);
@@ -424,7 +429,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return table.routes().stream().map(route -> route.breaker.breaker()).toList();
   }
 
-  /** Returns the number of requests in flight, excluding the long polls to the metadata group. */
+  /**
+   * Returns the number of requests in flight, excluding those to the metadata group, which is
+   * long-polled for configuration changes.
+   */
   public int inFlight() {
     return table.routes().stream()
         .filter(route -> !GroupView.isMeta(route.name, route.kind))

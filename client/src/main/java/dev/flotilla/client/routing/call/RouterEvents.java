@@ -33,6 +33,8 @@ public interface RouterEvents {
   /**
    * Records the end of a transaction. The transaction and each of its requests are also reported to
    * {@link #finished}.
+   *
+   * @param path how the transaction ran, such as in one group or with two-phase commit
    */
   default void transactionEnded(TxnPath path, KvAnswer answer) {}
 

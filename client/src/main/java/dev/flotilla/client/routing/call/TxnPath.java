@@ -7,7 +7,8 @@ public enum TxnPath {
   /** A writing transaction within one group, which commits in one phase. */
   ONE_GROUP,
   /**
-   * A writing transaction that uses two-phase commit, and locks the keys outside its primary group.
+   * A writing transaction that uses two-phase commit. One group records the decision, and the keys
+   * in the other groups are locked.
    */
   SEVERAL_GROUPS,
   /** A read-only transaction that writes to no log. */

@@ -34,7 +34,10 @@ public interface GroupRequest<A extends GroupAnswer> {
   /** Returns whether the answer may have more than {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   boolean largeAnswer();
 
-  /** Returns the size of the keys and values, which counts against the in-flight limit. */
+  /**
+   * Returns the size of the keys and values, which counts against the router's limit on bytes in
+   * flight.
+   */
   int bytes();
 
   KvRequest.Consistency consistency();
@@ -53,8 +56,8 @@ public interface GroupRequest<A extends GroupAnswer> {
   }
 
   /**
-   * Returns whether this is a stale read that a nearby replica should serve instead of a leader at
-   * another site.
+   * Returns whether this is a stale read that a nearby replica should serve instead of a leader in
+   * another data centre.
    */
   default boolean prefersNearReplica() {
     return false;

@@ -59,8 +59,8 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
   }
 
   /**
-   * Returns true for stale reads except those of watches, which should see a change as soon as the
-   * leader has it.
+   * Returns true for stale reads except the long polls of watches ({@code minIndex > 0}), which
+   * should see a change as soon as the leader has it.
    */
   @Override
   public boolean prefersNearReplica() {
@@ -97,9 +97,10 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
   }
 
   /**
-   * Derives a positive lease id from the command's identity. Client ids are random, so no cluster
-   * has used the id, not even one that this cluster was copied from. Every attempt of the command
-   * gets the same id, which does not reveal the client id.
+   * Derives a positive etcd lease id from the command's identity (its client id and sequence number
+   * for deduplication). Client ids are random, so no cluster has used the id, not even one whose
+   * data was copied into this cluster. Every attempt of the command gets the same id, which does
+   * not reveal the client id.
    */
   private static long leaseId(CallerIdentity identity) {
     ByteBuffer command =

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The result of a request to a group of the sharded store. */
+/**
+ * The result of a request to a group of the sharded store. Keys expire by the group's clock, a
+ * replicated time that advances with the timestamps of its log entries.
+ */
 public sealed interface KvAnswer extends GroupAnswer {
   /** Converts a state machine's command result to a response. */
   static KvAnswer of(int group, long term, CommandResult result) {
@@ -61,7 +64,8 @@ public sealed interface KvAnswer extends GroupAnswer {
       implements KvAnswer {}
 
   /**
-   * A write had no effect because the counter would leave its bounds or overflow 64 bits.
+   * An increment of a counter had no effect, because the sum would leave the requested bounds or
+   * overflow 64 bits.
    *
    * @param revision the key's revision, or 0 if the key is absent
    * @param value the counter's current value
@@ -216,7 +220,10 @@ public sealed interface KvAnswer extends GroupAnswer {
   /** The key sizes summed by a {@link KvRequest.Sizes} request. */
   record KeySizes(int group, long term, SizeSums sums) implements KvAnswer {}
 
-  /** A group's key counters. {@code epoch} and {@code frozen} are as in {@link Keys}. */
+  /**
+   * The numbers of a group's keys in the Redis databases. {@code epoch} and {@code frozen} are as
+   * in {@link Keys}.
+   */
   record KeyCounts(int group, long term, KeyspaceCount count, long epoch, boolean frozen)
       implements KvAnswer {}
 

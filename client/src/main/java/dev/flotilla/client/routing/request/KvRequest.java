@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * a message of kv.proto that passes through unchanged; its {@link Operation} describes it.
  */
 public sealed interface KvRequest {
-  /** The value size that every read may request without reserving memory. */
+  /** The response size up to which a caller need not reserve memory before a read. */
   int SMALL_RESPONSE_BYTES = 16 << 10;
 
   Op op();
@@ -238,8 +238,8 @@ public sealed interface KvRequest {
     }
 
     /**
-     * Creates a transaction or snapshot with the largest size limits, which bypasses the router's
-     * queue.
+     * Creates a transaction or snapshot with the largest size limits, which does not wait for the
+     * router's other transactions on the same keys.
      */
     public static Txn ordered(List<Command> ops, @Nullable Claim reservation) {
       return new Txn(ops, TxnLimits.MAX_BYTES, true, Mode.ORDERED, reservation);
@@ -337,8 +337,8 @@ public sealed interface KvRequest {
   }
 
   /**
-   * Commits an entry that changes no key, which proves that the group accepts writes. Like any
-   * entry it advances the group's clock.
+   * Commits an entry that changes no key (a tick), which proves that the group accepts writes. Like
+   * any entry it advances the replicated time by which keys expire.
    */
   record WriteProbe(int group) implements KvRequest {
     @Override
@@ -432,8 +432,8 @@ public sealed interface KvRequest {
   }
 
   /**
-   * A request for one step of summing key sizes. It is routed by its first slot, and the response
-   * is {@link KvAnswer.KeySizes}.
+   * A request that sums the sizes of a bounded number of keys, as one step of a scan through a list
+   * of slots. It is routed by its first slot, and the response is {@link KvAnswer.KeySizes}.
    */
   record Sizes(SizeStep step) implements KvRequest {
     Query message() {
@@ -456,7 +456,10 @@ public sealed interface KvRequest {
     }
   }
 
-  /** Reads one group's key counters. The answer is {@link KvAnswer.KeyCounts}. */
+  /**
+   * Reads the numbers of one group's keys in the Redis databases. The answer is {@link
+   * KvAnswer.KeyCounts}.
+   */
   record Count(int group, CountKeyspace count) implements KvRequest {
     Query message() {
       return Query.newBuilder().setCount(count).build();

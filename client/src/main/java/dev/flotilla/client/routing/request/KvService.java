@@ -37,6 +37,8 @@ public interface KvService {
   /**
    * Executes a write with the default timeout and no caller-supplied sequence number. Under load it
    * may wait briefly, and share a command with the writes of other callers.
+   *
+   * @param timer records the breakdown of the write's latency
    */
   default CompletableFuture<KvAnswer> executeCombined(KvRequest.Write write, PhaseTimer timer) {
     return execute(write, new CallOptions(0, null, timer));

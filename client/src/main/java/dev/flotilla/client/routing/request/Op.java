@@ -17,7 +17,10 @@ public final class Op {
   /** A long poll for changes. */
   public static final Op MVCC_WATCH = new Op("mvcc_watch", false);
 
-  /** A transaction that writes. Metrics count the transaction but not its individual requests. */
+  /**
+   * A transaction that writes. Metrics count the transaction but not the requests of its two-phase
+   * commit.
+   */
   public static final Op TXN = new Op("txn", true);
 
   /** A transaction without writes. */

@@ -57,6 +57,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int bytes() {
     return request instanceof KvRequest.Write write
+        // The size that counts against the router's limit on bytes in flight.
         ? write.operation().budgetBytes(write.message())
         : 0;
   }
@@ -100,7 +101,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.Count count -> count.message().toByteString();
       case KvRequest.ExpiredFieldKeys due -> due.message().toByteString();
       case KvRequest.Sizes sizes -> sizes.message().toByteString();
-      // A health probe commits a tick, which only advances the group's clock.
+      // A health probe commits a tick, an entry that only advances the replicated time by which
+      // keys expire.
       case KvRequest.WriteProbe unused ->
           encodeWithIdentity(Command.newBuilder().setTick(Tick.getDefaultInstance()), identity);
       case KvRequest.Txn unused -> throw txnUnsupported();

@@ -73,8 +73,8 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
       CommandResult result = CommandResult.parseFrom(reply.getResult());
       return new StepAnswer(group, reply.getTerm(), result, List.of(), false);
     }
-    // For a snapshot read, "evaluated" holds the operations' results, and the stamps are the keys'
-    // versions, which a second read compares.
+    // For a snapshot read, "evaluated" holds the operations' results. The stamps are the keys'
+    // versions, which the coordinator can compare between two reads to detect a change.
     QueryResult read = QueryResult.parseFrom(reply.getResult());
     CommandResult result =
         read.getStatus() == Status.STATUS_OK && read.hasEvaluated()

@@ -62,7 +62,8 @@ final class TxnValidation {
     if (operation.key(op).isEmpty()) {
       return "the key is empty";
     }
-    // The restored revision is the one that an import gives a key.
+    // A put may specify the key's revision (the "restored" revision), which imports use to preserve
+    // revisions.
     return op.getPut().getRestoredRevision() != 0
         ? "a transaction cannot restore a revision"
         : null;

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A key that exists during the whole scan is listed exactly once, because every page begins
  * where the previous one ended, in the order of keys. The pages are not a point-in-time snapshot.
- * Each round of queries is an {@link EpochRound}, whose responses match one version of the slot
- * table, so a key whose slot migrates is in exactly one response.
+ * Each round of queries is an {@link EpochRound}, whose responses match one version of the layout
+ * (the groups and the owner of each slot), so a key whose slot migrates is in exactly one response.
  */
 public final class MergingScan implements PagedScan {
   /** Limits the rounds per page, because a round can find no keys. */
@@ -124,7 +124,8 @@ public final class MergingScan implements PagedScan {
     private long bytes;
 
     /**
-     * The groups' highest estimate of the watch messages that deleting one listed key would cause.
+     * The groups' highest estimate of the messages that deleting one listed key would send to a
+     * watcher. A range delete uses the estimate to throttle itself.
      */
     private int messagesPerDelete;
 

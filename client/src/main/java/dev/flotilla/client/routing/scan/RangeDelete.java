@@ -156,8 +156,8 @@ public final class RangeDelete {
           KeyInterval remaining = next == null ? null : range.startingAt(next);
           CompletableFuture<KvAnswer> prefetched =
               prefetches && remaining != null ? list(remaining, limit, options) : null;
-          // Below a feature level (the cluster-wide version that enables new formats) of 7, a group
-          // may not report its watchers, which batches would overrun.
+          // Below feature level 7 (the cluster-wide version of release 0.6), a group may not report
+          // its watchers, which batches would overrun.
           boolean batches =
               service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
           return (batches

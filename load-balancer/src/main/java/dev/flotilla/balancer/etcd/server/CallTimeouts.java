@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends DEADLINE_EXCEEDED when a call that grpc-java handles times out. grpc-java itself only
- * resets the stream, which a proxy reports as a cancellation. Runs on the connection's event loop.
+ * Sends DEADLINE_EXCEEDED when a call that grpc-java handles times out, with the same status as a
+ * {@link FastPathCall} (a call that bypasses grpc-java). grpc-java itself only resets the stream,
+ * which a proxy reports as a cancellation. Runs on the connection's event loop.
  */
 final class CallTimeouts {
   static final AsciiString HEADER = AsciiString.cached("grpc-timeout");

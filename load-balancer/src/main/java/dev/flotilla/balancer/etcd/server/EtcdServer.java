@@ -89,6 +89,8 @@ public final class EtcdServer implements AutoCloseable {
     // JSON.
     SslContext tls = credentials == null ? null : credentials.forPublicServer("http/1.1", "h2");
     AdmissionInterceptor interceptor = new AdmissionInterceptor(admission);
+    // The fast path serves small unary calls directly from their HTTP/2 frames, bypassing
+    // grpc-java.
     FastPathHeaders.Reader headerReader =
         new FastPathHeaders.Reader(etcd.fastPathMethods(), admission.access());
     ProtocolDetector.FrameListener fastPath =

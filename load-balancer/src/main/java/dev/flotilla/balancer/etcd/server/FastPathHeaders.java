@@ -60,6 +60,8 @@ record FastPathHeaders(
       long nanos = CallTimeouts.parseNanos(timeout);
       Deadline deadline = nanos > 0 ? Deadline.after(nanos, TimeUnit.NANOSECONDS) : null;
       String token = token(headers);
+      // A JWT with an unknown signing key must wait for a refresh of the issuer's keys, which the
+      // fast path cannot do.
       boolean awaitsJwtKeys =
           token != null && !access.rules().isAuthDisabled() && access.awaitJwtKeys(token) != null;
       if (awaitsJwtKeys || (timeout != null && deadline == null)) {

@@ -27,7 +27,10 @@ abstract sealed class JsonResponseWriter {
   /** Sets the callback to run when {@link #isReady} becomes true again. */
   void onReady(Runnable action) {}
 
-  /** Called when the caller disconnects. Ends the response, so that its request is released. */
+  /**
+   * Called when the caller disconnects. Ends the response, so that the HTTP request no longer
+   * counts as in flight.
+   */
   void abandon() {
     response.complete(new WebResponse(408));
   }

@@ -31,8 +31,8 @@ final class StatusEndpoints {
   }
 
   /**
-   * Returns a GET route that takes no body, and does not count against the limit on data
-   * operations.
+   * Returns a GET route that takes no body, and is exempt from admission control's limit on
+   * concurrent reads and writes.
    */
   private static Route getRoute(String path, Privilege privilege, Handler.Async handler) {
     return new Route("GET", path, 0, false, privilege, handler, JsonErrors::of);

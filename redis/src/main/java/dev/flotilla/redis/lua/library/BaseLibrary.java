@@ -238,8 +238,8 @@ final class BaseLibrary {
   private static Object load(LuaArguments arguments) {
     LuaFunction reader = arguments.function(1);
     LuaMachine machine = arguments.machine();
-    // No Lua value references the buffer, so a measurement of the script's live memory would miss
-    // it.
+    // The budget periodically recounts memory by traversing the reachable Lua values. That
+    // measurement would miss this buffer.
     return machine.withMemoryMeasurementPaused(() -> {
       LuaBuffer source = new LuaBuffer(machine.budget());
       while (true) {

@@ -9,7 +9,8 @@ import java.util.function.IntBinaryOperator;
 
 /**
  * Implements the Lua library {@code bit} (LuaBitOp) for Redis scripts, which operates on signed
- * 32-bit integers.
+ * 32-bit integers. New strings are charged to the script's {@link LuaBudget}, which limits its CPU
+ * time and memory.
  */
 final class BitLibrary {
   private BitLibrary() {}

@@ -9,7 +9,7 @@ import java.util.function.Function;
 
 /**
  * Builds the Lua library {@code cjson} for Redis scripts, and implements its configuration
- * functions.
+ * functions. A {@link LuaBudget} limits a script's CPU time and memory.
  */
 final class JsonLibrary {
   private JsonLibrary() {}

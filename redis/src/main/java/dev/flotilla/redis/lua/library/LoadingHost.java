@@ -6,11 +6,11 @@ import dev.flotilla.redis.resp.Reply;
 import java.util.List;
 
 /**
- * The {@link ScriptHost} used while a Redis function library is loaded. The library only registers
- * its functions at that time, and cannot call commands.
+ * The {@link ScriptHost} (a script's interface to the database) used while a Redis function library
+ * is loaded. The library only registers its functions at that time, and cannot call commands.
  *
- * @param isOnShortTaskThread whether the library is loaded on a thread that is reserved for short
- *     work
+ * @param isOnShortTaskThread whether the library is loaded on a thread that is shared with other
+ *     short work, and so gets a lower CPU limit
  */
 record LoadingHost(boolean isOnShortTaskThread, RedisRelease redisRelease) implements ScriptHost {
   @Override
@@ -35,7 +35,8 @@ record LoadingHost(boolean isOnShortTaskThread, RedisRelease redisRelease) imple
   }
 
   /**
-   * Returns false, because loading reads no keys, and so never has to be repeated for missing data.
+   * Returns false. A script's run is discarded and repeated only if it reads a key that has not
+   * been fetched from the nodes, and loading reads no keys.
    */
   @Override
   public boolean isDiscarded() {

@@ -89,8 +89,8 @@ final class RedisLibrary {
       String text =
           switch (arguments.get(n)) {
             case String string -> string;
-            // Redis 7.2 prints fewer digits, but the 17-digit text may identify a member that a
-            // script has already stored.
+            // Redis 7.2 prints fewer digits, but changing the text would stop scripts from finding
+            // set members that they have already stored with 17 digits.
             case Double number -> LuaNumbers.formatGeneral(number, 17, arguments.budget());
             default ->
                 throw error(
@@ -126,8 +126,8 @@ final class RedisLibrary {
   }
 
   /**
-   * Validates the arguments of {@code redis.log} but logs nothing, because a script may be rerun or
-   * its run discarded, and so must have no side effects.
+   * Validates the arguments of {@code redis.log} but logs nothing. Scripts execute optimistically
+   * and may be rerun, so they must have no side effects.
    */
   private static Object log(LuaArguments arguments) {
     if (arguments.count() < 2) {

@@ -9,8 +9,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The interface through which a sandboxed Lua script reaches the database. Scripts execute
- * optimistically, so one call may be run several times. A script's CPU budget is measured in steps,
- * each worth about one VM instruction.
+ * optimistically in the balancer, on keys loaded from the nodes, so one call may be run several
+ * times. A script's CPU budget is measured in steps, each worth about one VM instruction.
  */
 public interface ScriptHost {
   /** Runs a command. An error is returned, not thrown. */

@@ -23,9 +23,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A single run of a Redis script or function, with all the state that the script can change. Work
- * is charged to the script's {@link LuaBudget} in steps, each worth about one VM instruction. A run
- * that accesses a key which is not loaded sees the key as absent, and is <i>discarded</i>: it
- * continues only to discover further keys, and is repeated once they are loaded.
+ * is charged to the script's {@link LuaBudget} in steps, each worth about one VM instruction, and
+ * {@link JobLimits} bounds the memory of the client's command. Scripts run in the balancer, on keys
+ * loaded from the nodes. A run that accesses a key which is not loaded sees the key as absent, and
+ * is <i>discarded</i>: it continues only to discover further keys, and is repeated once they are
+ * loaded.
  */
 public final class ScriptRun extends LuaMachine {
   /** The maximum number of values that a library function may return, as in Redis. */
@@ -44,8 +46,9 @@ public final class ScriptRun extends LuaMachine {
   private static final long DISCARDED_RUN_STEPS = 1_000_000;
 
   /**
-   * The step limit on a thread for short work. The limit amounts to a few milliseconds, and to at
-   * most 16 MiB of memory, because every 64 allocated bytes cost a step.
+   * The step limit of a run that shares its thread with other short tasks, and must not delay them.
+   * The limit amounts to a few milliseconds, and to at most 16 MiB of memory, because every 64
+   * allocated bytes cost a step.
    */
   private static final long SHORT_TASK_STEPS = 250_000;
 
@@ -245,8 +248,9 @@ public final class ScriptRun extends LuaMachine {
 
   private void limitStepsIfDiscarded() {
     if (host.isDiscarded()) {
-      // A large script (one that exceeded the ordinary limits, and is rerun with its keys locked)
-      // must discover hundreds of thousands of keys in a few runs.
+      // A large script (one that exceeded the default memory limits, and is rerun with higher ones
+      // and its keys locked) must discover hundreds of thousands of keys in a few runs, so its cap
+      // is a script's full initial step limit.
       budget()
           .capRemainingSteps(host.limits().isLarge() ? LuaBudget.BASE_STEPS : DISCARDED_RUN_STEPS);
     }
@@ -272,8 +276,8 @@ public final class ScriptRun extends LuaMachine {
     for (int i = 0; i < items.size(); i++) {
       ByteString item = items.get(i);
       bytes += item.size();
-      // A huge argument is copied once, up front, because each copy made on access would count
-      // against the budget until live memory is next measured.
+      // A huge argument is copied once, up front, because each copy made on access would stay
+      // charged until the budget next recounts the reachable values.
       boolean copies = bytes <= COPIED_ARGUMENT_BYTES || item.size() > COPIED_ARGUMENT_BYTES;
       list.set(i + 1, copies ? ReplyConversion.text(item, budget) : item);
     }

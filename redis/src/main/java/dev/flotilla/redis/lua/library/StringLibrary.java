@@ -187,8 +187,8 @@ final class StringLibrary {
   }
 
   /**
-   * Implements {@code string.gsub}. The caller must pause the measurement of live memory, which
-   * would miss the result buffer.
+   * Implements {@code string.gsub}. The VM periodically recounts a script's memory from its
+   * reachable Lua values. The caller must pause this, because it would miss the result buffer.
    */
   private static Object gsub(LuaArguments arguments) {
     String text = arguments.text(1);

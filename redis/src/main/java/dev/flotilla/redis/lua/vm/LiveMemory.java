@@ -7,7 +7,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Measures the memory that a Lua script can still reach, like the mark phase of a tracing garbage
- * collector. The traversal itself is charged to the script's CPU budget.
+ * collector. The traversal itself is charged to the script's CPU budget in steps, each worth about
+ * one VM instruction.
  */
 final class LiveMemory {
   /**

@@ -16,8 +16,8 @@ public final class LuaBudget {
   public static final long BASE_STEPS = 10_000_000;
 
   /**
-   * The steps allowed per byte of the script's data, which is enough for a few commands on each
-   * short member of a collection.
+   * The steps allowed per byte of the Redis data that the script works on, which is enough for a
+   * few commands on each short member of a collection.
    */
   private static final long STEPS_PER_DATA_BYTE = 32;
 
@@ -128,7 +128,8 @@ public final class LuaBudget {
 
   /**
    * Marks an object, and returns whether the current measurement reaches it for the first time.
-   * Returns false for shared library objects, which are not charged.
+   * Returns false for objects older than this budget: the Lua libraries, which all scripts share
+   * and which are not charged.
    */
   boolean mark(LuaObject object) {
     if (object.id < firstId || object.lastMeasurement > measurements) {

@@ -5,8 +5,8 @@ public final class LuaBuiltin extends LuaFunction {
   private static final int SHALLOW_BYTES = 128;
 
   /**
-   * The implementation of a built-in function, which must charge the script's {@link LuaBudget} for
-   * all work that grows with its input.
+   * The implementation of a built-in function, which must charge the script's {@link LuaBudget}
+   * (its CPU and memory limit) for all work that grows with its input.
    */
   @FunctionalInterface
   public interface Body {

@@ -2,7 +2,8 @@ package dev.flotilla.redis.lua.vm;
 
 /**
  * A function written in Lua, together with its upvalues (the captured variables of enclosing
- * functions).
+ * functions). Its size counts against the script's memory limit in {@link LuaBudget} for as long as
+ * a {@link LiveMemory} traversal can reach it.
  */
 public final class LuaClosure extends LuaFunction {
   /**

@@ -68,6 +68,8 @@ public final class LuaCompiler {
   /**
    * Compiles source text. Binary chunks are not accepted.
    *
+   * @param budget the script's CPU and memory limit, charged in steps worth about one VM
+   *     instruction each
    * @throws LuaError with Lua's message if the source is invalid or too large
    */
   public static LuaCode compile(String source, String chunkName, LuaBudget budget) {

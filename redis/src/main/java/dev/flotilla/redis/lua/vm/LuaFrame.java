@@ -66,7 +66,8 @@ final class LuaFrame {
 
   /**
    * Returns the values of {@code count} consecutive registers. A negative count returns the
-   * registers up to the saved results, followed by all of those results.
+   * registers up to the results that {@link #store} saved, followed by all of those results. The
+   * copying is charged to the script's CPU budget.
    */
   Object[] take(int register, int count, LuaBudget budget) {
     if (count >= 0) {
@@ -107,6 +108,7 @@ final class LuaFrame {
     }
   }
 
+  /** Reports this frame's size and references to a measurement of the script's reachable memory. */
   void measure(LiveMemory memory) {
     memory.add(SHALLOW_BYTES);
     memory.mark(function);

@@ -5,6 +5,7 @@ package dev.flotilla.redis.lua.vm;
  * Java.
  */
 public abstract sealed class LuaFunction extends LuaObject permits LuaClosure, LuaBuiltin {
+  /** Creates a function, charging its size to the script's memory budget. */
   LuaFunction(LuaBudget budget, int bytes) {
     super(budget, bytes);
   }

@@ -12,8 +12,8 @@ public abstract class LuaObject {
   final int id;
 
   /**
-   * The number of the last {@link LiveMemory} measurement that reached this object, which serves as
-   * its mark bit.
+   * The number of the last measurement of the script's reachable memory ({@link LiveMemory}) that
+   * visited this object. The number serves as a mark bit.
    */
   int lastMeasurement;
 

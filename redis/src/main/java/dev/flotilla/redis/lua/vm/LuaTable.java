@@ -228,8 +228,8 @@ public final class LuaTable extends LuaObject {
     if (entries == 0) {
       return -1;
     }
-    // Long or colliding keys are charged to the step budget, so that a script cannot evade its
-    // limit with slow lookups.
+    // Long or colliding keys cost extra steps (units of CPU work), so that a script cannot evade
+    // its limit with slow lookups.
     int cost = key instanceof String text ? text.length() / 64 : 0;
     int probes = 0;
     for (int at = links[bucket(key)]; at != 0; at = links[keys.length + at - 1]) {

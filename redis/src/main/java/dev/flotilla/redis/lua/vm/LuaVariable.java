@@ -5,13 +5,14 @@ import org.luaj.vm2.Lua;
 
 /**
  * The Lua variable that a value came from, recovered from the bytecode for use in error messages.
+ * The search is charged to the script's CPU budget.
  *
  * @param kind "local", "global", "field", "upvalue" or "method"
  */
 record LuaVariable(String kind, String name) {
   /**
-   * The operand number of the first upvalue. Registers are numbered first, then constants, then
-   * upvalues.
+   * The operand number of the first upvalue. Registers are numbered first, then constants (from
+   * {@code BITRK}), then upvalues.
    */
   static final int FIRST_UPVALUE = 2 * Lua.BITRK;
 

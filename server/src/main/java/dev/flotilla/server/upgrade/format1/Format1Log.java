@@ -32,7 +32,10 @@ final class Format1Log {
   private static final int COMPACT = 4;
   private static final int RESET = 5;
   private static final int REMOVE = 6;
+
+  /** Begins each segment file, and is followed by one {@code CHECKPOINT_GROUP} record per group. */
   private static final int CHECKPOINT = 7;
+
   private static final int CHECKPOINT_GROUP = 8;
 
   /**

@@ -69,8 +69,8 @@ final class Format1Payloads {
 
   /**
    * Decodes the membership at a log's base (its compaction point) from the rest of a little-endian
-   * buffer. The encoding is either that of a log entry, or four lists of 32-bit node ids. Only in
-   * the latter is the second byte 0.
+   * buffer. The encoding is either that of a log entry, or four lists of 32-bit node ids (voters,
+   * outgoing voters, learners and next learners). Only in the latter is the second byte 0.
    */
   static Membership membershipOfBase(ByteBuffer payload) {
     if (payload.remaining() > 1 && payload.get(payload.position() + 1) == 0) {

@@ -173,6 +173,10 @@ final class Format1State {
         .toArray();
   }
 
+  /**
+   * Converts a session record. Three unchanged numbers precede the results, each of which begins
+   * with its request's delta-encoded sequence number ({@code seqDelta}).
+   */
   private static byte[] convertSession(RecordReader old) {
     RecordWriter session =
         new RecordWriter(64)

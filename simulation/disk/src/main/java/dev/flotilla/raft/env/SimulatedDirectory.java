@@ -11,7 +11,8 @@ import java.util.random.RandomGenerator;
 
 /**
  * A directory of a {@link SimulatedDisk}, with its current entries, its durable entries, and the
- * changes that have not been synced.
+ * changes that have not been synced. An entry ({@link SimulatedNode}) is a subdirectory or a file
+ * ({@link SimulatedInode}).
  */
 final class SimulatedDirectory implements SimulatedNode {
   private final TreeMap<String, SimulatedNode> current = new TreeMap<>();

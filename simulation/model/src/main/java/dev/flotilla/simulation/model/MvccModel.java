@@ -44,6 +44,8 @@ public final class MvccModel {
     long id;
     long ttlMillis;
     long renewedAt;
+
+    /** The expiry time as of the last check, which a renewal does not update. */
     long nextCheckAt;
   }
 
@@ -73,6 +75,8 @@ public final class MvccModel {
   private long compactedRevision;
   private long clock;
   private long term;
+
+  /** The time at which the current Raft term began. A new leader restarts every lease's TTL. */
   private long termStart;
 
   public MvccModel() {
@@ -213,7 +217,7 @@ public final class MvccModel {
           }
         }
         case CONFIGURE -> {
-          // "Step" is the wire name of the cleanup batch size.
+          // "Step" is the wire name of this limit.
           expiryBatchKeys = command.getConfigure().getSettings().getStep();
           minLeaseSeconds = command.getConfigure().getSettings().getMinLeaseSeconds();
           keepRevisions = command.getConfigure().getSettings().getKeepRevisions();
