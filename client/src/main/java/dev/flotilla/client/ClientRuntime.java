@@ -432,7 +432,7 @@ final class ClientRuntime implements AutoCloseable {
       Thread.currentThread().interrupt();
       return onNoResponse.apply("interrupted while waiting for the answer");
     } catch (TimeoutException | ExecutionException e) {
-      // The router always answers by the deadline, so only a bug leads here.
+      // Every request completes by its deadline, so only a bug leads here.
       return onNoResponse.apply("no answer came: " + e);
     }
   }

@@ -18,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
  * normally.
  */
 interface ClusterPath extends PagedScan, AutoCloseable {
-  /** The controls of a watch that has started. */
+  /**
+   * The controls of a watch that has started. {@code resume} continues the delivery after the
+   * listener was not ready for more changes.
+   */
   record OpenWatch(Runnable resume, Runnable close) {}
 
   /** Returns the service for the sharded keys. */

@@ -42,9 +42,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transport that bypasses balancers and sends each request to the leader of its group. It keeps
- * the cluster's layout (the groups, their members and the owner of each slot) current by following
- * the metadata group.
+ * The transport that bypasses balancers: its own {@link Router} sends each request to the leader of
+ * the key's group. It keeps the cluster's layout (the groups, their members and the owner of each
+ * slot) current by following the metadata group.
  */
 final class DirectPath implements ClusterPath {
   /** The options for the requests of open watches, which retry indefinitely after a timeout. */

@@ -51,8 +51,8 @@ final class KeyMessages {
   }
 
   /**
-   * Builds an unbounded add. Both bounds are always sent, because the server deduplicates a retry
-   * only if it has the same fields.
+   * Builds a counter increment with no limit on the sum. Both bounds are set explicitly, as in the
+   * other APIs, because the server deduplicates a retry only if it has the same fields.
    */
   static Add.Builder add(byte[] key, long delta) {
     return Add.newBuilder()

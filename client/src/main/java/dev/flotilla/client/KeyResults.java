@@ -7,7 +7,7 @@ import dev.flotilla.client.routing.scan.ScanCursor;
 import java.util.Optional;
 import java.util.function.Function;
 
-/** Converts the router's responses to the result types of the public API. */
+/** Converts the cluster's responses to the result types of the public API. */
 final class KeyResults {
   private KeyResults() {}
 

@@ -59,7 +59,7 @@ public sealed interface Outcome<T extends @Nullable Object> {
 
   /** Why a request had no effect. */
   enum Reason {
-    /** The request's condition or bound did not hold. */
+    /** The request's condition did not hold, or a counter would have left its allowed range. */
     CONDITION,
     /**
      * The request is invalid and a retry would fail too: for example, it is too large, adds to a

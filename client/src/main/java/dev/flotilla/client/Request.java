@@ -209,7 +209,7 @@ public abstract sealed class Request<T>
    * Creates a transaction of up to 1,000 operations on any keys, with 4.5 MiB of keys and values.
    * The operations run atomically and in order, and each sees the writes before it. If one fails,
    * none has an effect, and {@link Outcome.NotApplied#failedOperation} names it. Put the most
-   * contended key first.
+   * contended key first, because a transaction takes no locks in the group of its first key.
    *
    * {@snippet :
    * Request<AddResult> debit = Request.add("ann", -10).between(0, Long.MAX_VALUE);
@@ -228,7 +228,7 @@ public abstract sealed class Request<T>
   }
 
   /**
-   * Starts a {@linkplain #txn(Request...) transaction}'s condition on a key that stays unchanged.
+   * Starts a condition on a key that a {@linkplain #txn(Request...) transaction} does not write.
    */
   public static KeyCheck check(String key) {
     return new KeyCheck(Utf8.of(key));

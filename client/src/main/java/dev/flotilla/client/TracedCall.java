@@ -17,8 +17,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Traces one request. It implements {@link RetryPolicy} only for the router's callbacks about waits
- * and retries, which become attributes of the span.
+ * Traces one request. This class implements {@link RetryPolicy} only to be notified of the
+ * request's waits and retries, which become attributes of the span.
  */
 final class TracedCall implements RetryPolicy {
   /** Traces nothing. */

@@ -76,6 +76,7 @@ record TransactionLoop(
           awaitNextRun(scheduler, run, changedKey.get(), runs, startNanos);
           continue;
         }
+        // Let this client's older transactions on the same keys go first.
         scheduler.awaitPermissionToCommit(run, nanosLeft(startNanos));
         Optional<ByteString> changedKey = run.finish(true);
         if (changedKey.isEmpty()) {

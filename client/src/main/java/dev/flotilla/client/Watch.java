@@ -71,7 +71,8 @@ public final class Watch {
    */
   public List<Change> next(Duration timeout) {
     long startNanos = System.nanoTime();
-    // Reads once without waiting, so that even a timeout of zero returns what has happened.
+    // at() clears the caught-up flag, so the first read does not wait, and even a timeout of zero
+    // returns the existing changes.
     cursor = cursor.at(cursor.next());
     Duration left = timeout;
     do {
@@ -113,7 +114,7 @@ public final class Watch {
   /**
    * Converts an event to the public type.
    *
-   * @param kv the event's key and value, with the revision that users see
+   * @param kv the key, value and revision to report instead of the event's own
    */
   static Change toChange(Event event, KeyValue kv) {
     return event.getType() == EventType.DELETE

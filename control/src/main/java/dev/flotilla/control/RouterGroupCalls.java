@@ -10,9 +10,9 @@ import dev.flotilla.client.routing.request.RawRequest;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Sends the control plane's commands and queries to Raft groups through a router. The router's
- * connections must use the nodes' gRPC service {@code Control}, which accepts internal commands
- * that clients may not send.
+ * Sends the control plane's commands and queries to Raft groups through a router, which finds each
+ * group's leader. The router's connections must use the nodes' gRPC service {@code Control}, which
+ * accepts internal commands that clients may not send.
  */
 public final class RouterGroupCalls implements GroupCalls {
   private final Router router;

@@ -151,7 +151,7 @@ final class ChangeHistory {
 
   /**
    * Records a change revision that no value event reports, because only the key's expiry changed,
-   * or because an imported value kept its original revision.
+   * or because an import gave the value the revision that it had in the exported data.
    */
   void raiseChangeRevision(byte[] recordKey, long changeRevision) {
     if (pendingFlags == HAS_NOTE) {

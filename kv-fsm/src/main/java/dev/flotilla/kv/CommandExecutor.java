@@ -238,6 +238,7 @@ final class CommandExecutor {
 
   private byte[] applyAll(Batch batch) {
     BatchResult results = new BatchResult(batch.getCommandsCount());
+    // The keys that certainly do not exist yet, and so need no lookup.
     Set<ByteString> newKeys = NewKeys.of(batch, state);
     // A large record has a summary (a copy of its metadata), so its value need not be prefetched.
     engine.prefetch(() -> state.summaries().withoutSummary(LikelyReads.of(batch, newKeys)));

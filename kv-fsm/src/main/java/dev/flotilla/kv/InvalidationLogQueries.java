@@ -116,6 +116,7 @@ final class InvalidationLogQueries {
       return UNAVAILABLE;
     }
     KeyLock lock = state.locks().findLock(slot, key);
+    // The empty SlotLock means that this read has not already waited for a transaction's lock.
     if (lock != null && lock.blocksRead(SlotLock.getDefaultInstance(), state.clockMillis())) {
       return UNAVAILABLE;
     }

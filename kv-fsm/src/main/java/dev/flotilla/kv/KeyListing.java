@@ -301,6 +301,8 @@ final class KeyListing {
       return false;
     }
     lastType = record.type();
+    // Only the summary of a lazy record has been read, but a collection's size requires its value
+    // too.
     readBytes += record.isCollection() && record.lazyRecord() != null ? record.valueBytes() : 0;
     result.addKeys(describe(name, record, withValue));
     return true;

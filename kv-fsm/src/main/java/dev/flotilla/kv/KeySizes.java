@@ -67,8 +67,11 @@ final class KeySizes {
     if (!state.serves(step.getSlots(0))) {
       return result.setStatus(state.notServedStatus(step.getSlots(0))).build();
     }
+    // scanSeries runs readSlots once, and makes each scan in it cheaper if it begins after the
+    // previous one.
     engine.scanSeries(this::readSlots);
     prefixSums.forEach((name, sum) -> sums.addFolders(sum.setName(name)));
+    // The count of client requests lets the caller estimate the group's load.
     return result.setSizes(sums.addAllLargest(largest).setRequests(state.requestCount())).build();
   }
 

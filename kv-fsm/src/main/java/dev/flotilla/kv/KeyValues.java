@@ -139,6 +139,7 @@ final class KeyValues implements TxnGroup {
 
   @Override
   public void raiseRevision(int slot) {
+    // Increments the revision. The second argument is a lower bound on the result.
     state.raiseRevision(slot, 0);
   }
 

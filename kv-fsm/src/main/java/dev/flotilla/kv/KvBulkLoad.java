@@ -168,7 +168,10 @@ public final class KvBulkLoad implements AutoCloseable {
     private final BiConsumer<byte[], RecordValue> sink;
     private final Consumer<ByteString> duplicates;
     private final BitSet ownedParts = new BitSet();
+
+    /** The previous record's key. The initial value is a placeholder that no loaded record has. */
     private byte[] key = KeyCodec.slotRevisionKey(0);
+
     private @Nullable RecordValue value;
 
     Deduplicator(BiConsumer<byte[], RecordValue> sink, Consumer<ByteString> duplicates) {

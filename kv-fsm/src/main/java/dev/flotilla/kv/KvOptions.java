@@ -5,9 +5,8 @@ import java.util.List;
 import java.util.function.IntSupplier;
 
 /**
- * The initial slots and settings of a group's state machine. The leader proposes them ({@link
- * KvStateMachine#wake()}) until the group has a slot assignment; only the assignment in the Raft
- * log is authoritative.
+ * The initial slots and settings of a group's state machine. The leader proposes them until the
+ * group has a slot assignment; only the assignment in the Raft log is authoritative.
  *
  * @param initialEpoch the epoch (version) of the initial slot table, or 0 to propose no assignment
  * @param initialSlots the initial slot ranges, which must not overlap

@@ -134,8 +134,9 @@ public record KvRestore(
     }
     new TreeMap<>(state.locks().decisions())
         .forEach((key, decision) -> records.replace(key, decision, null));
-    // Each slot has a fence record, which rejects commits up to a ballot (the number of the newest
-    // aborted attempt). Keep the ballot, and also reject commits whose locks predate the restore.
+    // Each slot has a fence record, which rejects the commits of transaction attempts whose ballot
+    // (timestamp) is at most that of the newest aborted attempt. Keep that ballot, and also reject
+    // commits whose locks predate the restore.
     state
         .slotTable()
         .forEachOwned(slot ->

@@ -36,7 +36,10 @@ final class KvState extends MovableState implements QuotaGroup {
   private final long[] slotRevisions = new long[Slots.COUNT];
   private final ChangeHistory watchHistory;
 
-  /** A Bloom filter that saves the storage lookup for a client's new deduplication session. */
+  /**
+   * A Bloom filter that saves the storage lookup for a client's new deduplication session. Its
+   * {@code add} returns true if the session is certainly new.
+   */
   private final SessionFilter sessionFilter = new SessionFilter(this);
 
   private final LockTable locks = new LockTable(this);
@@ -189,7 +192,10 @@ final class KvState extends MovableState implements QuotaGroup {
     return resolveThrottle;
   }
 
-  /** Returns the key ranges whose watchers have recently been sent deletes. */
+  /**
+   * Returns the key ranges whose watchers have recently been sent delete events. Mass deletions in
+   * these ranges are throttled, so that the watchers can keep up.
+   */
   RecentWatches watches() {
     return watches;
   }
@@ -288,7 +294,7 @@ final class KvState extends MovableState implements QuotaGroup {
     requests++;
   }
 
-  /** Counts a client request for a key in the given slot. */
+  /** Counts a client request, and samples its slot in order to find the busiest one. */
   void countRequest(int slot) {
     countRequest();
     slotSampler.count(slot);

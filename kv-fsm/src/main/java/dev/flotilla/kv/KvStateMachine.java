@@ -45,8 +45,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   /**
    * The command that advances the replicated clock (the latest timestamp in the applied log), so
-   * that keys expire without writes. The array is shared, so that the caller of {@link #wake}
-   * recognizes a repeated command by reference.
+   * that keys expire without writes. The array is shared, because the node detects an unchanged
+   * result of {@link #wake} by comparing the commands by reference.
    */
   private static final byte[] TICK = encode(Tick.newBuilder());
 

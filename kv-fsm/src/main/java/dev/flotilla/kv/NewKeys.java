@@ -51,6 +51,7 @@ final class NewKeys {
     Set<ByteString> keys = new HashSet<>(ascending);
     byte[] end = KeyCodec.orderedIndexKey(ascending.getLast());
     int[] remaining = {ascending.size() / PUTS_PER_STORED_KEY};
+    // Scan the index from the batch's first key through its last.
     state.scanWithinPrefix(
         KeyCodec.orderedIndexKey(ascending.getFirst()),
         Arrays.copyOf(end, end.length + 1),

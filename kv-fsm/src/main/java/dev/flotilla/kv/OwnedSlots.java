@@ -62,6 +62,10 @@ final class OwnedSlots {
     return epoch;
   }
 
+  /**
+   * Returns the size limits, and the limits of the client sessions that deduplicate retries. An
+   * expired session is "retired" for a while, during which late retries are rejected.
+   */
   KvSettings settings() {
     return settings;
   }

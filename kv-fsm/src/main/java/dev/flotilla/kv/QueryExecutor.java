@@ -107,6 +107,7 @@ final class QueryExecutor {
               .setDueKeys(
                   state.fieldExpiryIndex().list(query.getDueKeys(), nowMillis, state::serves))
               .build();
+      // Storage quota queries have a separate message type, so the bytes are parsed again.
       case OP_NOT_SET -> {
         QuotaResult quotaResult = quotas.query(bytes, fromNode, nowMillis);
         yield quotaResult == null ? invalid(nowMillis, "no query this version knows") : quotaResult;
@@ -126,6 +127,7 @@ final class QueryExecutor {
 
   private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, long nowMillis) {
     var result = state.watchHistory().read(query);
+    // Remember which watchers receive deletes, so that a mass deletion can slow down for them.
     state.watches().recordDeliveredEvents(query, result.getEvents(), nowMillis);
     return result;
   }
@@ -187,7 +189,7 @@ final class QueryExecutor {
 
   /**
    * Returns whether the lock blocks the query. A retried query names the first lock that it met,
-   * and ignores newer locks in that slot.
+   * and ignores newer locks in that slot, because they were taken after the read began.
    */
   static boolean mustWaitFor(KeyLock lock, Query query, long nowMillis) {
     return !query.getIgnoresLocks() && lock.blocksRead(query.getMetLock(), nowMillis);

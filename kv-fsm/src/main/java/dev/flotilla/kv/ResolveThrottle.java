@@ -6,9 +6,9 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.slot.Slots;
 
 /**
- * A token bucket that throttles the Resolve steps of large transactions while watchers are
- * receiving deletes, so that subscribers can keep up. Each Resolve applies a portion of a
- * transaction that is too large for one log entry.
+ * A token bucket that throttles the Resolve steps of large transactions, so that a mass deletion
+ * does not produce events faster than the keys' watchers can receive them. Each Resolve applies a
+ * portion of a transaction that is too large for one log entry.
  *
  * <p>The throttle runs on the leader, because Resolves come from both the transaction's coordinator
  * and the resolver (the background task that finishes abandoned transactions). No log entry's

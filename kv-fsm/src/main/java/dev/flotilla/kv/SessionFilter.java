@@ -82,6 +82,7 @@ final class SessionFilter {
    */
   private boolean addStored(int slot) {
     int[] seen = {0};
+    // A slot's sessions sort directly before its data records.
     state.scanWithinPrefix(
         KeyCodec.session(slot, 0, 0),
         KeyCodec.dataKey(slot, ByteString.EMPTY),

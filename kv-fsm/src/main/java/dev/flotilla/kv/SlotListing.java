@@ -76,6 +76,7 @@ final class SlotListing {
           .setLocked(KeyListing.describeBlockingLock(state, lock))
           .build();
     }
+    // Grouping the scans lets the engine speed up each that begins after the previous one.
     engine.scanSeries(() -> readSlots(locks.keySet()));
     // The cursor is the number of completed slots, followed by the key at which the next slot
     // resumes.

@@ -28,7 +28,9 @@ import java.util.TreeSet;
 
 /**
  * The state hash and counts of a key-value group, recomputed from all records. Tests and the
- * simulator verify that they equal the incrementally maintained values at every log position.
+ * simulator verify that they equal the incrementally maintained values at every log position. The
+ * hash of a set of records is the sum of their hashes, each of which is {@code
+ * StateDigest.change(key, null, value)}.
  *
  * <p>The audit also checks parts (sub-records of a key, such as the pages of a collection). Each
  * set of parts must have exactly one owner: a key, a large transaction's write intent, or a garbage
@@ -37,7 +39,8 @@ import java.util.TreeSet;
  * @param actualIndexHash the hash of the actual entries of all indexes and of the lock table
  * @param expectedIndexHash the hash of the entries that the records require. This hash also differs
  *     from {@code actualIndexHash} if parts do not have exactly one owner, or if a large record's
- *     summary (its separately stored metadata), a quota counter or a database counter is wrong
+ *     summary (its separately stored metadata), a quota counter or a Redis database's key count is
+ *     wrong
  */
 public record StateAudit(
     long stateHash, long keys, long keyBytes, long actualIndexHash, long expectedIndexHash) {

@@ -71,6 +71,7 @@ final class Compaction {
         (key, record) -> events.add(new StoredEvent(key, record)) && events.size() < limit);
     for (StoredEvent event : events) {
       VersionedStore.Change change = VersionedStore.Change.parse(event.key(), event.record());
+      // The storage key of the value that this change replaced.
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
       if (change.delete()) {
         // A delete of many values leaves them in place, and moves them to the history later.

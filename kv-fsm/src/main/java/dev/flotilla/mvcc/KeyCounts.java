@@ -175,6 +175,7 @@ final class KeyCounts {
         return false;
       }
       List<VersionedStore.Change> changes = new ArrayList<>();
+      // The history's events are stored in revision order. Read those between the two revisions.
       state.scanWithinPrefix(
           MvccKeys.event(Math.min(revision, target) + 1, 0),
           MvccKeys.event(Math.max(revision, target) + 1, 0),

@@ -75,6 +75,8 @@ final class KeyScan {
       }
       return;
     }
+    // Current values share one storage prefix, and past values another. A scan with a null end
+    // stops at the end of its prefix.
     ByteString end = interval.end();
     state.scanWithinPrefix(
         MvccKeys.current(interval.start()),
@@ -174,6 +176,8 @@ final class KeyScan {
           return skip();
         }
         versionFound = true;
+        // A deferred delete's past record is a placeholder, whose value is still in the current
+        // record.
         VersionedValue value = state.deferredDeletes().pastValue(key, record);
         if (value.revision() <= revision) {
           found.put(key, value);

@@ -155,7 +155,8 @@ final class LeaseTable {
   /**
    * Generates an unused, positive id that looks random, because clients build key names from lease
    * ids. The mixing function is a bijection (SplitMix64), so generated ids repeat only after 2^62
-   * leases. Every store generates the same sequence, which is why routers supply their own ids.
+   * leases. Every store generates the same sequence, which is why balancers and Java clients put a
+   * random id into each grant request instead.
    */
   private long generateId() {
     while (true) {

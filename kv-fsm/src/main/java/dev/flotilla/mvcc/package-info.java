@@ -17,7 +17,10 @@
  * 0xFFFF 0x01                                store metadata  revisions, settings, term
  * </pre>
  *
- * An offset is the position of a change within its revision. A key's value at revision r is its
+ * A lease's {@code indexedAt} is its time in the expiry index, {@code ended} means that it has
+ * expired or was revoked but still has keys, and its owner is the user who requested it.
+ *
+ * <p>An offset is the position of a change within its revision. A key's value at revision r is its
  * first past value that was replaced after r, or else the current value, provided that the value
  * was written at or before r. Current values are stored separately, so that the cost of reading the
  * newest state does not depend on the length of the history.

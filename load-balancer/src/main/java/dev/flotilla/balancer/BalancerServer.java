@@ -84,10 +84,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A running balancer. This class wires together the router, admission control and the HTTP, etcd
- * and Redis servers, and closes them in reverse order. The components follow the metadata group for
- * changes to the layout (the groups, their members and the slot assignment) and to the feature
- * level (the cluster-wide format version). A process may run several balancers.
+ * A running balancer. This class wires together the router (which sends each request to its group's
+ * leader), admission control and the HTTP, etcd and Redis servers, and closes them in reverse
+ * order. The components follow the metadata group for changes to the layout (the groups, their
+ * members and the slot assignment) and to the feature level (the cluster-wide format version). A
+ * process may run several balancers.
  */
 public final class BalancerServer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(BalancerServer.class);

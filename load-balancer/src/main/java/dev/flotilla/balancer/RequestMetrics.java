@@ -25,9 +25,9 @@ import java.util.stream.DoubleStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Records the router's events as Micrometer metrics. All meters of a group are registered as soon
- * as the group is known, because Prometheus computes no rate for the first event of a counter that
- * is created lazily.
+ * Records the events of the router, which sends each request to its group's leader, as Micrometer
+ * metrics. All meters of a group are registered as soon as the group is known, because Prometheus
+ * computes no rate for the first event of a counter that is created lazily.
  */
 public final class RequestMetrics implements RouterEvents {
   private static final Duration[] BUCKETS =

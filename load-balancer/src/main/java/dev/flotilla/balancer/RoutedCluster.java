@@ -19,8 +19,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Gives the etcd API of one group access to the cluster that hosts the group, through this
- * balancer's router and status monitor. The router's layout (its description of the groups) also
- * supplies the feature level, the cluster-wide version that enables new formats.
+ * balancer's status monitor and router (which sends each request to its group's leader). The
+ * router's layout (its description of the groups) also supplies the feature level, the cluster-wide
+ * version that enables new formats.
  *
  * @param balancers the balancers that serve this group, for etcd's member list
  * @param checkpointSource fetches a copy of the group's state from a node, for etcd's snapshot API

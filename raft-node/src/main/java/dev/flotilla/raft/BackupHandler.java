@@ -52,8 +52,9 @@ public interface BackupHandler {
   CompletableFuture<HoldReply> hold(HoldRequest request);
 
   /**
-   * Completes a cut: resumes proposals in all groups, and confirms the positions that {@link #hold}
-   * returned.
+   * Completes a cut: resumes proposals in all groups. Confirms each position that {@link #hold}
+   * returned if the log has not grown since, the entry is committed, and this node is still the
+   * leader.
    */
   CompletableFuture<ReleaseReply> release(ReleaseRequest request);
 

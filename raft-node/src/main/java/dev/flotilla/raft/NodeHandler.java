@@ -38,7 +38,10 @@ public interface NodeHandler {
    */
   CompletableFuture<NodeStatus> statusOf(Set<Integer> groups);
 
-  /** Returns the events with a number above {@code after}; see {@link NodeEvents#after}. */
+  /**
+   * Returns the node's recent events, such as elections, with a sequence number above {@code
+   * after}; see {@link NodeEvents#after}.
+   */
   default List<NodeEvent> events(long after) {
     return List.of();
   }

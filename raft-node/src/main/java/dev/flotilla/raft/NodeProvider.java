@@ -47,7 +47,8 @@ public interface NodeProvider {
 
     /**
      * Copies a replica's state and, unless {@code stateOnly}, its log, for recovering a group that
-     * has lost its majority.
+     * has lost its majority. The copy stays in the data directory, and replaces the group's
+     * previous copy.
      */
     default CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());

@@ -23,10 +23,10 @@
  *       SORT needs permission for each key that BY and GET read. A score of -0 is stored as 0, and
  *       a score between 0.0001 and 10^17 is formatted without an exponent.
  *   <li><b>Streams.</b> A trim with {@code ~} removes whole blocks of up to 100 entries or 4 KiB.
- *       The block boundaries may differ from Redis's after XDEL, an exact trim or a long trim. Such
- *       a trim removes nothing from a stream of more than 10,000 small entries until there are 100
- *       excess entries. If a stream is overwritten through an API other than the Redis protocol, a
- *       blocked consumer notices only on its next call.
+ *       The block boundaries may differ from Redis's after XDEL, an exact trim or a trim of more
+ *       than about 256 KiB. A trim with {@code ~} removes nothing from a stream of more than 10,000
+ *       small entries until there are 100 excess entries. If a stream is overwritten through an API
+ *       other than the Redis protocol, a blocked consumer notices only on its next call.
  *   <li><b>Scripts.</b> Other balancers may run a flushed script for one more second. On a full
  *       disk a new script is not stored. The only shebang flags with an effect are {@code
  *       no-writes} and {@code allow-oom}, and {@code redis.set_repl} has no effect. {@code pairs},

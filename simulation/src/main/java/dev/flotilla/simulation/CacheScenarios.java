@@ -43,6 +43,7 @@ final class CacheScenarios {
       faults.add(new Fault(Fault.Kind.BALANCER_PAUSE, at, millis, 0, 1, random.nextInt(2)));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
+    // Add the two balancers and their clients, and leave the nodes' disk limits unchanged.
     return TxnScenarios.withClients(Scenario.Feature.CACHES, base.withFaults(faults), false);
   }
 }

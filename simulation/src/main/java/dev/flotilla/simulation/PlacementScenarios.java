@@ -59,6 +59,7 @@ public final class PlacementScenarios {
    */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
     SplittableRandom random = new SplittableRandom(~seed);
+    // A random delay and jitter in nanoseconds, no message faults, and in-order delivery.
     LinkConditions links =
         new LinkConditions(
             50_000L << random.nextInt(5), 50_000L << random.nextInt(6), 0, 0, 0, 0, 0, true);

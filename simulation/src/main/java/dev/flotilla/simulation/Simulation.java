@@ -121,6 +121,7 @@ public final class Simulation {
               ? new SimulatedPlacement(world, metaChecker, scenario.links())
               : null;
       if (placement != null && SiteScenarios.isFaultFreeMultiSite(scenario)) {
+        // Checks that the latency between data centers alone triggers no failure handling.
         placement.addLatencyToleranceCheck();
       }
       this.control =

@@ -30,8 +30,8 @@
  *       Mbit/s or more. Sites are partitioned, slowed and destroyed during transactions and
  *       migrations. The profile checks that no change gives one site a majority of a group's
  *       voters, that leaders move to the operator's most preferred site that can lead, and that
- *       latency alone causes no election, suspected node or aborted migration. Routers and nodes
- *       get their round-trip times from the simulator instead of measuring them.
+ *       latency alone causes no election, suspected node or aborted migration. Round-trip times are
+ *       supplied by the simulator instead of being measured.
  *   <li>{@code BACKUP} injects wrong clocks, corrupts backups and kills the backup process. It
  *       checks that every consistent cut (one log position per group) restores to a gapless prefix
  *       of the writes, and that an intact backup always remains. It does not bootstrap a cluster

@@ -46,7 +46,8 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
  * Builds and owns the AWS SDK clients for one S3 backup location. The region, the credentials and
  * the defaults mode are always set explicitly, and no profile is read, because the SDK's default
  * lookup of each may query the cloud's metadata service. The SDK's retries are disabled, because
- * only the caller knows whether a retry is still allowed.
+ * before each attempt to write, the caller must check that it still holds the location's writer
+ * lease.
  */
 final class S3Clients implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);

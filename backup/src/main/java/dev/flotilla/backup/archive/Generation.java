@@ -173,7 +173,10 @@ public record Generation(
     return List.copyOf(all.values());
   }
 
-  /** Returns the time ranges that can be restored from one backup, oldest first. */
+  /**
+   * Returns the time ranges that can be restored from one backup, oldest first. More than a minute
+   * without a cut ends a range.
+   */
   public List<RestorableRange> ranges(BackupManifest backup) {
     List<RestorableRange> ranges = new ArrayList<>();
     long from = backup.getCut().getMillis();

@@ -238,6 +238,7 @@ final class RestorePointSelector {
         .filter(cut -> CutTime.of(cut) < cut.getMillis())
         .forEach(cut -> end.setClockMillis(label - cut.getMillis() + CutTime.of(cut)));
     end.addAllPositions(endPositions(backup, last, label > backup.getCut().getMillis()));
+    // The flag is false because the logs' ends are not a consistent cut.
     return new RestorePoint(generation.name(), backup, end.build(), false, log);
   }
 
@@ -284,8 +285,9 @@ final class RestorePointSelector {
   }
 
   /**
-   * Returns the current generation. Throws if damage to a manifest, the log or the inventory (the
-   * catalog of what must exist) may be hiding a newer cut or generation.
+   * Returns the current generation, which {@link Lineage} determines from the generations'
+   * ancestry. Throws if damage to a manifest, the log or the inventory (the catalog of what must
+   * exist) may be hiding a newer cut or generation.
    */
   private Generation currentGeneration(List<Generation> generations) throws ArchiveException {
     Generation current = Lineage.of(generations).current();

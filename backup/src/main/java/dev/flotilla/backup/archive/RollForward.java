@@ -27,7 +27,8 @@ final class RollForward {
    *
    * @param prefix the prefix of the keys whose deletion began at {@code millis}
    * @param cut the newest cut at or before {@code millis}
-   * @param generation the archived timeline that contains the cut
+   * @param generation the archived history of the cluster (each restore starts a new one) that
+   *     contains the cut
    */
   static RestorePoint to(
       long millis, ByteString prefix, RestorePoint cut, Archive archive, Generation generation)
@@ -41,7 +42,8 @@ final class RollForward {
         throw ArchiveException.refused("the cluster's time was ahead of the clocks");
       }
       RestorePoint next = nextCut(cut, archive, generation);
-      // Finds where each log must end so that no two-phase commit step lacks its cause.
+      // Finds where each log must end so that no two-phase commit step is included without the
+      // earlier ones, such as a commit without its prepares.
       RecoveryLine line = new RecoveryLine(millis, prefix);
       archive.readLog(
           withRecentSegments(next), startPositions(cut, next), ProgressMeter.silent(), line::add);

@@ -10,9 +10,10 @@ import java.util.Optional;
 
 /**
  * An inventory as read from backup storage. The inventory is the catalog of the backups and log
- * chains (gap-free runs of segments) that must exist in a generation (timeline of the cluster). It
- * is stored either as one object that is overwritten, or as a series of numbered objects. In the
- * numbered form, a marker object under the unnumbered name makes release 0.3 reject the generation.
+ * chains (gap-free runs of segments) that must exist in a generation (the cluster's history between
+ * restores). It is stored either as one object that is overwritten, or as a series of numbered
+ * objects. In the numbered form, a marker object under the unnumbered name makes release 0.3 reject
+ * the generation.
  *
  * @param inventory the content, or the default instance if it is unreadable
  * @param numbers the numbers of the numbered inventories, ascending

@@ -91,8 +91,8 @@ public final class ObjectStore {
   }
 
   /**
-   * Stores a format marker: an object whose format version makes release 0.3 reject the backups
-   * beside it.
+   * Stores a marker object with a newer format version, so that release 0.3 rejects backups whose
+   * catalog it cannot read.
    */
   public void putMarker(String name, byte[] content, LeaseCheck leaseCheck)
       throws ArchiveException, SourceException {
@@ -108,7 +108,8 @@ public final class ObjectStore {
     try {
       change("write " + name + " to", leaseCheck, () -> target.put(name, object));
     } catch (ArchiveException e) {
-      // An earlier attempt whose response was lost may already have stored the object.
+      // PROTECTED means that the target forbids overwriting the object. An earlier attempt whose
+      // response was lost may have stored it.
       if (e.reason() != Reason.PROTECTED || !hasContent(name, content)) {
         throw e;
       }
@@ -141,7 +142,8 @@ public final class ObjectStore {
   /**
    * Returns the content that a manifest references, verified against its hash.
    *
-   * @param generation the directory of the cluster timeline that the manifest belongs to
+   * @param generation the directory of the manifest's generation (one history of the cluster; a
+   *     restore starts a new one)
    */
   public byte[] get(String generation, ObjectReference reference) throws ArchiveException {
     String name = ObjectNames.objects(generation) + reference.getName();
@@ -236,6 +238,7 @@ public final class ObjectStore {
         e instanceof AccessDeniedException
             ? "permission denied: " + e.getMessage()
             : Objects.requireNonNullElse(e.getMessage(), e.getClass().getSimpleName());
+    // An ARCHIVED object is in cold storage, and cannot be read immediately.
     Reason reason =
         switch (e) {
           case TargetException it when it.kind() == Kind.PROTECTED -> Reason.PROTECTED;

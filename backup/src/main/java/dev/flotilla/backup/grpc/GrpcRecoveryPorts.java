@@ -191,7 +191,8 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
 
   /**
    * Connects to the metadata group on first use. The responding nodes are queried for its members,
-   * because after its recovery the group may be on none of the configured nodes.
+   * because after its recovery the group may be on none of the configured nodes. The members are
+   * passed to the connection's router, which finds the leader among them.
    */
   private MetaStore store() {
     if (meta == null) {

@@ -143,14 +143,18 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
             .formatted(end.generation()));
   }
 
+  /**
+   * Runs the reader on {@code end}. If an object is unreadable, retries from an earlier backup,
+   * which reaches the same log positions by replaying more entries.
+   */
   private <R> R read(DamageFallback.Reader<R> reader) throws IOException {
     List<Generation> generation = archive.generations(end.generation());
     return DamageFallback.of(archive, generation).read(end, reader);
   }
 
   /**
-   * Returns the group's checkpoint in a point that may start from an earlier backup. Every such
-   * fallback point contains all groups.
+   * Returns the group's checkpoint in a restore point that {@link #read} supplies. Every such point
+   * contains all groups.
    */
   private static GroupBackup groupIn(RestorePoint point, GroupBackup group) {
     return point.groups().stream()

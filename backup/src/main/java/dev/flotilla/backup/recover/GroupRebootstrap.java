@@ -68,6 +68,8 @@ record GroupRebootstrap(
     for (ReplicaStatus replica : survey.replicas(group.getId()).values()) {
       term = Math.max(term, replica.getTerm());
     }
+    // The floor, at which counters resume, must also exceed the counters of lost writes. It is
+    // normally the current time in microseconds, which no counter outruns.
     long floor = CounterFloor.of(highest, stateMillis * 1_000, ports.nowMicros());
     return CounterFloor.origin(Math.max(floor, minFloor), term);
   }

@@ -122,7 +122,10 @@ public record GroupRecovery(
     }
   }
 
-  /** Describes how the loss of the nodes affects the other groups. */
+  /**
+   * Describes how the loss of the nodes affects the other groups. A voter is unaccounted for if it
+   * neither responds nor has been declared lost.
+   */
   private static List<String> describeOtherGroups(ClusterSurvey survey, GroupSpec recovered) {
     List<String> lost = new ArrayList<>();
     List<String> reduced = new ArrayList<>();
@@ -148,7 +151,8 @@ public record GroupRecovery(
 
   /**
    * Chooses the recovered group's voters: the nodes that the operator named, or else the surviving
-   * voters plus a replacement for each lost one.
+   * voters plus a replacement for each lost one. The final voter count is the group's size once any
+   * pending membership change completes.
    */
   private static List<Integer> chooseVoters(
       ClusterSurvey survey, QuorumStatus quorum, List<String> named, long bytes) {

@@ -35,6 +35,7 @@ record KeyspaceInitialState(@Nullable Replay replayed) implements InitialState {
 
   @Override
   public long highestCounter() {
+    // The recovered group's counters, such as its revision, resume above this value.
     return replayed == null ? 0 : MvccRestore.highestCounter(replayed.engine());
   }
 

@@ -78,6 +78,7 @@ final class KvInitialState implements InitialState {
     KvInitialState initial = new KvInitialState(survey.state(), group, replayed, progress);
     if (replayed != null) {
       KvCopy copy = new KvCopy(replayed.engine());
+      // A slot is complete if the copy has all its records, even if the group does not own it.
       initial.addSource(copy, copy.completeSlots());
     }
     for (Move move : survey.state().slotMoves().values()) {
@@ -170,6 +171,7 @@ final class KvInitialState implements InitialState {
     return warnings;
   }
 
+  /** Returns the highest log index, revision or slot table version in any copy. */
   @Override
   public long highestCounter() {
     return copies.stream().mapToLong(KvCopy::highestCounter).max().orElse(0);

@@ -38,6 +38,7 @@ public interface RecoveryPorts {
    */
   Inspection inspect(String address) throws IOException;
 
+  /** Returns the slots that a group owns, and the progress of its last slot migrations. */
   SlotReport readSlots(String address, int group) throws IOException;
 
   /**

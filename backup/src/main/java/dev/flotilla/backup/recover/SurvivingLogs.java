@@ -74,7 +74,10 @@ final class SurvivingLogs implements AutoCloseable {
     return groupCopies;
   }
 
-  /** Returns the group's non-empty logs, newest first. */
+  /**
+   * Returns the group's non-empty logs, newest first. A node's inspection (its reply to the survey
+   * of the cluster) lists the replica copies that it has kept from earlier recoveries.
+   */
   List<LogSource> logs(int group) throws IOException {
     List<LogSource> candidates = new ArrayList<>();
     replicas(group)

@@ -26,7 +26,7 @@ public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
     implements LogSource {
   private static final String DOWNLOAD_DIRECTORY = "download";
 
-  /** Reads from the node, as {@link ReplicaCopies#read} does. */
+  /** Downloads one chunk of a file of the node's copy. */
   public interface Reader {
     ByteString read(ReadCopyRequest request) throws IOException;
   }
@@ -50,6 +50,7 @@ public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
 
   @Override
   public long termAt(long index) {
+    // The list has the position of each term's last entry, in ascending order.
     return copy.getTermEndsList().stream()
         .filter(end -> end.getIndex() >= index)
         .mapToLong(LogPosition::getTerm)

@@ -26,17 +26,18 @@ import java.util.stream.Stream;
 
 /**
  * Reconciles the slot table and the move records with the groups' reports, after the metadata group
- * has lost writes. In a move (slot migration) the source freezes the slots and the target becomes
- * ready; after the commit, the source releases the slots and the target activates them. A group is
- * <i>serving</i> if it has a leader, and <i>lost</i> if it has no majority. Every move that a group
- * waits for gets a decided record, so that the metadata group's leader finishes it:
+ * has lost writes. In a move (slot migration) the source freezes the slots (stops writes to them)
+ * and the target becomes ready; after the commit, the source releases the slots and the target
+ * activates them. A group is <i>serving</i> if it has a leader, and <i>lost</i> if it has no
+ * majority. A move is <i>open</i> while a group waits for its next step. Every open move gets a
+ * decided record, so that the metadata group's leader finishes it:
  *
  * <ul>
  *   <li>A decision that a node has seen is kept, because that node may still execute it.
  *   <li>A move whose slots were activated or released is committed.
- *   <li>A frozen move whose target may be a lost group is committed too. That group may have served
- *       the slots, and only its own recovery raises their revisions. That recovery copies the slots
- *       from the source.
+ *   <li>A frozen move whose target may be a lost group is committed too. That group may have issued
+ *       revisions in the slots, and only its own recovery raises the slots' revision counters so
+ *       that none is reused. That recovery copies the slots from the source.
  *   <li>Any other move is aborted.
  *   <li>A slot that no serving group owns is assigned to a lost group.
  * </ul>

@@ -98,7 +98,8 @@ public final class ArchiveSource implements RestoreSource {
   }
 
   /**
-   * Returns the point's time on the source cluster's replicated clock, to which expiry times refer.
+   * Returns the point's time on the source cluster's replicated clock (the time agreed through the
+   * Raft log), to which expiry times refer.
    */
   @Override
   public long clusterClockMillis() {

@@ -63,6 +63,8 @@ public final class BackupKeys implements AutoCloseable {
     for (Map.Entry<Replay, KvCopy> group : sources.groups().entrySet()) {
       KvCopy copy = group.getValue();
       KvRestore restore = restoreOf(copy.ownedSlots(), origin);
+      // A KvCopy reads a group's stored state. Its engine is restored in place if the group keeps
+      // exactly its slots.
       if (restore.canReuse(copy) && sources.suppliesExactlyOwnedSlots(copy)) {
         remaining.andNot(copy.ownedSlots());
         restore.reuse(group.getKey().engine());
@@ -81,8 +83,8 @@ public final class BackupKeys implements AutoCloseable {
   private static KvRestore restoreOf(BitSet slots, AppliedPosition origin) {
     List<SlotRange> ranges =
         slots.stream().mapToObj(slot -> new SlotRange(slot, slot + 1)).toList();
-    // The restored state starts at the log position origin. The zeros leave expiry times unchanged,
-    // and fence off no earlier slot migration.
+    // The restored state starts at the log position origin. The zeros are the time added to each
+    // expiry, and the id of the last slot migration (none).
     return new KvRestore(origin, origin.index(), KvSettings.DEFAULT, ranges, 0, 0);
   }
 

@@ -54,7 +54,8 @@ public final class CounterFloor {
 
   /**
    * Returns the position at which the log of a restored group begins. The term rises with the
-   * floor, because routers ignore leaders and members with lower terms than they have seen.
+   * floor, because balancers and clients ignore leaders and members with lower terms than they have
+   * seen.
    */
   public static AppliedPosition origin(long floor, long highestTerm) {
     long term = (floor - FIRST_TERM_MICROS) / MICROS_PER_TERM;

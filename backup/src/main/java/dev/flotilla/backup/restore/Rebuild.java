@@ -61,7 +61,8 @@ public final class Rebuild {
    * @param minStartIndex the minimum value at which log indexes and revisions resume; see {@link
    *     CounterFloor}
    * @param shiftTtl whether keys keep their remaining TTL instead of their absolute expiry time
-   * @param generation the random, nonzero id of the new cluster's timeline
+   * @param generation the random, nonzero id of the timeline (history of the cluster) that this
+   *     restore starts
    */
   public record Options(
       long nowMicros, long stateMillis, long minStartIndex, boolean shiftTtl, long generation) {}
@@ -244,6 +245,7 @@ public final class Rebuild {
     BackupRecords.serializedChildOf(readOldMeta(BackupRecords.KEY))
         .ifPresent(record -> keys.put(BackupRecords.KEY, record));
     readOldMeta(StateKeys.QUOTAS).ifPresent(quotas -> keys.put(StateKeys.QUOTAS, quotas));
+    // Rebasing turns a store into the initial state of a Raft group whose log begins at the origin.
     MvccRestore.rebase(engine, origin, keys);
     // The metadata group counts as 0 keys and 0 bytes of restored data.
     built.add(new RestoredCluster.Group(meta, engine, 0, 0));

@@ -19,10 +19,11 @@ import java.util.List;
  *
  * @param origin the log position of every state, whose index exceeds all indexes and revisions of
  *     the old cluster
- * @param generation the random id of the new cluster's timeline
+ * @param generation a random id that distinguishes the new cluster's history from the old one's
  * @param groups the groups, with the metadata group last
  * @param access the restored users and roles
- * @param expiredKeys the number of sharded keys whose TTL has already expired
+ * @param expiredKeys the number of keys whose TTL has already expired, excluding those of the etcd
+ *     API
  */
 public record RestoredCluster(
     AppliedPosition origin,

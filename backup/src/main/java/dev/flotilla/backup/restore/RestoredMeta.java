@@ -25,7 +25,8 @@ final class RestoredMeta {
    *
    * @param initialState the initial cluster state that the cluster's configuration file defines
    * @param origin the position at which the restored logs begin
-   * @param generation the random id of the new cluster's timeline
+   * @param generation the random id that distinguishes the restored cluster's history from the
+   *     original's
    */
   static SortedMap<String, ByteString> keys(
       ClusterState initialState,
@@ -40,8 +41,8 @@ final class RestoredMeta {
         initialState.slotTableRecord().toBuilder().setEpoch(origin.index());
     for (GroupLayout group : initialState.groups().values()) {
       GroupLayout.Builder restored = group.toBuilder();
-      // Routers keep the membership with the highest log position, so this one must exceed the old
-      // cluster's.
+      // Balancers and clients keep the membership with the highest log position, so this one must
+      // exceed the old cluster's.
       restored.getMembersBuilder().setTerm(origin.term()).setIndex(origin.index());
       changed.put(StateKeys.GROUPS + group.getId(), restored.build());
       if (Rebuild.isKv(group)) {

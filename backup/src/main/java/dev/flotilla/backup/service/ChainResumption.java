@@ -29,9 +29,10 @@ import org.jspecify.annotations.Nullable;
 record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapReason) {
 
   /**
-   * Decides whether to continue the newest chain.
+   * Decides whether to continue the newest chain. Chain names are timestamps, and sort by time.
    *
-   * @param generation the stored contents of the cluster's current timeline
+   * @param session this run's exclusive write access to backup storage
+   * @param generation the backups and chains stored since the cluster was created or last restored
    * @param divergenceReason the evidence that the nodes' data directories were rolled back to an
    *     older copy, or empty if there is none
    */

@@ -127,7 +127,8 @@ final class LogCollector {
    *
    * @param cut the cut that was just taken, or null if taking it failed
    * @param clusterLevel the last known feature level (the cluster-wide format version)
-   * @param afterSegment runs after each full segment, so that nodes can compact during a long round
+   * @param afterSegment reports progress after each full segment, so that nodes, which retain
+   *     unarchived entries, can compact their logs during a long round
    * @throws DivergedHistoryException if a log has diverged from the archive; no diverged entry is
    *     spooled
    */

@@ -21,9 +21,9 @@ import java.util.TreeSet;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Executes the deletions of a pruning run in one generation (timeline of the cluster), and records
- * which succeeded and which the storage rejected. The archived log consists of chains (gap-free
- * runs of segments), in which small segments are merged into larger ones.
+ * Executes the deletions of a pruning run in one generation (the cluster's history between
+ * restores), and records which succeeded and which the storage rejected. The archived log consists
+ * of chains (gap-free runs of segments), in which small segments are merged into larger ones.
  */
 final class Deletion {
   /**

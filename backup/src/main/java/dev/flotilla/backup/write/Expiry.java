@@ -12,11 +12,11 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Decides which backups of a generation (timeline of the cluster) have expired. A backup older than
- * the retention period expires only if it has a successor: a later backup that covers all its
- * restorable times within that period, and that has been read and verified. A backup can restore
- * the times from its cut (consistent restore point) to the end of its chain (the archived log that
- * follows it).
+ * Decides which backups of a generation (the cluster's history between restores) have expired. A
+ * backup older than the retention period expires only if it has a successor: a later backup that
+ * covers all its restorable times within that period, and that has been read and verified. A backup
+ * can restore the times from its cut (consistent restore point) to the end of its chain (the
+ * archived log that follows it).
  */
 final class Expiry {
   private final Generation generation;
@@ -69,7 +69,7 @@ final class Expiry {
             .filter(it -> !expired.contains(it.getId()) && ages.isLater(it.getId(), id))
             .filter(it -> !overlapsRetention || isOld(it.getId()))
             // A standalone backup has no archived log, so it cannot replace a backup whose log
-            // extends past it.
+            // extends past it, unless that log's end time is in the future and thus wrong.
             .filter(it ->
                 !it.getChain().isEmpty()
                     || logEndMillis <= it.getCut().getMillis()

@@ -209,6 +209,12 @@ public final class Pruner {
     return pruned;
   }
 
+  /**
+   * Deletes the expired backups, and the objects that are no longer needed.
+   *
+   * @param keptAsFallback the old backups that are kept only because none of their successors is
+   *     intact
+   */
   private PruneResult execute(
       Generation generation,
       SortedSet<String> expired,

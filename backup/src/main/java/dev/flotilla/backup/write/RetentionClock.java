@@ -10,11 +10,12 @@ import java.util.Objects;
 import java.util.function.ToLongFunction;
 
 /**
- * Computes the ages of the backups in a generation (timeline of the cluster) from two clocks: the
- * cluster's (the replicated clock of its metadata group), and the local clock of the backup
- * process. Each clock is compared with its own reading at the time of the backup, and the smaller
- * age is used. A single wrong clock therefore cannot expire a backup early. Both readings are
- * stored in the backup's cut (its restore point).
+ * Computes the ages of the backups in a generation (the cluster's history since its creation or a
+ * restore) from two clocks: the cluster's (the replicated clock of its metadata group), and the
+ * local clock of the backup process. Each clock is compared with its own reading at the time of the
+ * backup, and the smaller age is used. A single wrong clock therefore cannot expire a backup early.
+ * Both readings are stored in the backup's cut (its restore point). Backup ids are timestamps, and
+ * sort by time.
  *
  * <p>A reading in the future must have been wrong. Such a backup is considered as old as the next
  * backup taken.

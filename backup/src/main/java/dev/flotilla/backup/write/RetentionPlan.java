@@ -18,8 +18,9 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * The items that pruning deletes from a generation (timeline of the cluster), in the order of the
- * components. The generation's inventory is its stored catalog of backups and chains.
+ * The items that pruning deletes from a generation (the cluster's history between restores): first
+ * backups, then chains, then objects. The generation's inventory is its stored catalog of backups
+ * and chains.
  *
  * @param backups the ids of the backups to delete
  * @param chains the chains (gap-free runs of log segments) that no remaining backup needs

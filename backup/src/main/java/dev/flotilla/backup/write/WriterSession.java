@@ -127,8 +127,8 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * Opens a session that can distinguish a copied target from its original, even before the
-   * original has been written to again.
+   * Opens a session on a target that may be a copy of another one. A copy's inventory still names
+   * the original's lease, so {@code isOtherTarget} helps to give the copy a separate lease.
    *
    * @param isOtherTarget tests whether a location is known to be a different target from this one
    */
@@ -226,8 +226,8 @@ public final class WriterSession implements AutoCloseable {
 
   /**
    * Converts a cut that was just taken to its stored format. Adds the wall-clock times of this
-   * process and of the node that took the cut; that node's steady clock is its time without any
-   * forward jump.
+   * process and of the node that took the cut. If the node's clock has jumped ahead, its steady
+   * clock (its time without the jump) is used, provided that this process's clock agrees.
    */
   public ArchivedCut toArchivedCut(Cut cut) {
     long now = clock.wallMillis();

@@ -111,6 +111,7 @@ public final class BeyondBenchmark extends Benchmark {
 
   private void runParts(Testbed testbed, TrialRunner runner)
       throws IOException, InterruptedException {
+    // The data set has the same number of keys in every slot.
     PerSlotDataset data = new PerSlotDataset((long) (times * memoryBytes()));
     CappedCluster cluster = load(testbed, runner, data);
     List<String> violations = new ArrayList<>();
@@ -252,6 +253,7 @@ public final class BeyondBenchmark extends Benchmark {
   private Reading restore(Testbed testbed, Path backups, Path scratch, PerSlotDataset data)
       throws IOException, InterruptedException {
     CappedCluster cluster = new CappedCluster(testbed, memoryBytes());
+    // With false, the nodes wait for a restore instead of bootstrapping.
     cluster.startEmpty(false);
     long startNanos = System.nanoTime();
     cluster.command("restore", backups.toString(), "--open", "--work-dir=" + scratch);

@@ -22,8 +22,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A load generator that runs trials (measured runs) against one system from this JVM, using client
- * drivers that validate every response.
+ * A load generator that runs trials (measured runs, each after an unmeasured lead-in) against one
+ * system from this JVM, using client drivers that validate every response.
  */
 public final class LocalLoadClient implements LoadClient {
 

@@ -51,8 +51,8 @@ public final class CompareBenchmark extends Benchmark {
    * The load that is applied to each system.
    *
    * @param outstanding the concurrency levels to measure, as numbers of operations in flight
-   * @param writeSeconds the length of the initial write warm-up, which is divided among the client
-   *     types
+   * @param writeSeconds the length of the initial write warm-up, which is divided among the
+   *     system's client types (protocols and connection models)
    * @param readSeconds the length of the initial read warm-up, which is divided likewise
    */
   record Load(int keys, List<Integer> outstanding, double writeSeconds, double readSeconds) {}

@@ -20,8 +20,8 @@ import java.util.List;
  * The benchmark parts that measure moves (slot migrations), backups, continuous log archiving and
  * exports on a preloaded cluster: how fast they are, and how much they slow concurrent writes (HTTP
  * form posts). {@code run.turns()} schedules the trials (measured runs), each of which yields a
- * {@code Reading}. A {@code BACKUP_BESIDE_} trial is the backup whose speed is the baseline for a
- * move or an export.
+ * {@code Reading}, and {@code awaitQuiet} lets earlier trials' compactions finish. A {@code
+ * BACKUP_BESIDE_} trial is the backup whose speed is the baseline for a move or an export.
  */
 final class BackgroundParts {
   private static final BulkKeys KEYS_WITH_256_BYTE_VALUES = new BulkKeys(256);
@@ -83,6 +83,7 @@ final class BackgroundParts {
   }
 
   private Reading addUnderLoad(String group) throws IOException, InterruptedException {
+    // Compares the cluster's estimate of the remaining time with the actual time.
     MoveForecast forecast = new MoveForecast();
     Reading reading =
         writes.measureDuring(() -> {

@@ -110,6 +110,7 @@ record GroupParts(GrowthRun run) {
         LIMITED_LEAD_IN_SECONDS);
   }
 
+  /** Runs the load while all other systems of the benchmark are paused. */
   private void warmUp(Deployment cluster, WriteLoad load, double seconds)
       throws IOException, InterruptedException {
     double rate = run.turns().runIsolated(cluster.pids(), () -> load.run(seconds)).perSecond();

@@ -50,7 +50,10 @@ record GrowthRun(Testbed testbed, TrialRunner turns, Timing timing, int keys) {
     return cluster;
   }
 
-  /** Warms up the shared cluster, and returns its throughput over time. */
+  /**
+   * Warms up the shared cluster while all other systems are paused, and returns its throughput over
+   * time.
+   */
   WarmUpCurve warmUp(Deployment cluster) throws IOException, InterruptedException {
     WarmUpCurve curve =
         turns.runIsolated(

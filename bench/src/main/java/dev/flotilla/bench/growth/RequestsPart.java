@@ -16,7 +16,7 @@ import java.io.IOException;
  * cluster, for comparing two builds.
  *
  * @param run the context that all parts share, whose {@code turns()} schedules the trials (measured
- *     runs)
+ *     runs), and isolates them by pausing all other clusters
  */
 record RequestsPart(GrowthRun run) {
 

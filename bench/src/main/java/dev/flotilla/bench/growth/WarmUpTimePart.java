@@ -36,6 +36,7 @@ record WarmUpTimePart(GrowthRun run) {
             });
   }
 
+  /** Measures a new cluster's throughput over time, while all other systems are paused. */
   private WarmUpCurve measureNewCluster(double goal) throws IOException, InterruptedException {
     Deployment cluster = run.testbed().startFlotilla("--groups=1");
     WarmUpCurve curve =

@@ -19,8 +19,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Sends benchmark operations directly to the nodes through the Java client's router. The simulated
- * connections either share one router or have one each.
+ * Sends benchmark operations directly to the nodes through the Java client's router, which forwards
+ * each request to its group's leader. The simulated connections either share one router or have one
+ * each.
  */
 final class NativeClient implements CallbackDriver.Client {
 

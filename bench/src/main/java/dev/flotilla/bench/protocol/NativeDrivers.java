@@ -85,6 +85,9 @@ public final class NativeDrivers implements Driver.Factory, AutoCloseable {
             IntStream.range(0, separate ? connections : 1).mapToObj(_ -> newRouter()).toList()));
   }
 
+  /**
+   * Creates a router, which sends each request to its group's leader, with separate connections.
+   */
   private NativeClient.RouterHandle newRouter() {
     Map<Integer, String> addresses = new TreeMap<>();
     layout

@@ -162,6 +162,7 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         + (failed ? ", with failures" : "");
   }
 
+  /** Formats the ratio of the two median rates, with the range of the per-round ratios. */
   private static String ratio(List<Sample> samples, List<Sample> baseline) {
     return Spread.ofMedians(samples, baseline, Sample::perSecond).map(Spread::text).orElse("–");
   }

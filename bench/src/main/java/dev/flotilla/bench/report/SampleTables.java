@@ -170,6 +170,8 @@ public final class SampleTables {
             cells(
                 List.of(label),
                 columns.values().stream().map(metric -> ratio(samples, baseline, metric)).toList());
+        // Append the ratio of the mean CPU times, which unlike the median includes rare work such
+        // as compactions.
         row[1] += CpuRatio.of(samples, baseline).map(CpuRatio::text).orElse("");
         text.row(row);
       });

@@ -63,6 +63,10 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
     return Spread.of(samples(experiment, subject).mapToDouble(metric));
   }
 
+  /**
+   * Returns the spread of the subject's metric divided by the baseline's, pairing the samples of
+   * the same round of measurements.
+   */
   Optional<Spread> ratio(
       Experiment experiment, Subject subject, Subject baseline, ToDoubleFunction<Sample> metric) {
     return Spread.ofRatios(

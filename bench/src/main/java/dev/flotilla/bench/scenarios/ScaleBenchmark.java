@@ -100,7 +100,8 @@ public final class ScaleBenchmark extends Benchmark {
     Deployment cluster = testbed.startFlotilla("--groups=" + count);
     LoadClient client = testbed.startWriteClient(cluster, Scale.VALUE_BYTES);
     LoadCase writes = new LoadCase(FlotillaDrivers.NATIVE_GRPC, Mix.SET, clients * count);
-    // The warm-up grows with the number of groups, because all nodes share the same cores.
+    // The numbers are the seconds of warm-up and of measurement. The warm-up grows with the number
+    // of groups, because all nodes share the same cores.
     client.run(writes, timing.warmup * count, 1);
     for (JsonNode node : cluster.processList().path("nodes")) {
       testbed.cgroups.limitCpu(share, node.required("pid").asLong());

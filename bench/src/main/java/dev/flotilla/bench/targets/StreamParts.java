@@ -21,9 +21,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The benchmark parts that use the Java client's native gRPC stream. They compare many groups with
- * one, this build with a baseline commit, and Flotilla with etcd and RheaKV. The numbers passed to
- * the runner are the durations of warm-ups and trials, in seconds.
+ * The benchmarks that use the Java client's native gRPC stream. They compare many groups with one,
+ * this build with a baseline commit, and Flotilla with etcd and RheaKV. The numbers passed to the
+ * runner are the durations of warm-ups and trials, in seconds.
  */
 record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Scale scale) {
 

@@ -31,6 +31,7 @@ public final class Timing {
     this.warmup = warmup;
   }
 
+  /** Returns the size of a full run with these rounds, as opposed to a quick smoke test. */
   public Scale scale() {
     return new Scale(rounds, false);
   }

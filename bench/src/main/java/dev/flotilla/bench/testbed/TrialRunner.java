@@ -248,6 +248,7 @@ public final class TrialRunner {
     others.removeIf(Deployment::isPaused);
     T result = whilePaused(others, step);
     for (Deployment system : others) {
+      // Restore what the pause has changed, such as which nodes lead.
       system.recover();
     }
     return result;

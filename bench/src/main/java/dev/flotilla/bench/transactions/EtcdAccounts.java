@@ -95,7 +95,10 @@ final class EtcdAccounts implements AccountStore {
         .withDeadline(Deadline.after(SystemDrivers.TIMEOUT.toNanos(), TimeUnit.NANOSECONDS));
   }
 
-  /** Reconnects to the leader, which may have changed while the servers were paused. */
+  /**
+   * Reconnects to the leader, which may have changed while the benchmark paused etcd to measure
+   * another system.
+   */
   @Override
   public void awaitServers() throws IOException, InterruptedException {
     close();

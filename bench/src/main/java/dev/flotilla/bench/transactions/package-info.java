@@ -12,7 +12,8 @@
  *   <li>{@code snapshots}: single gets, and snapshot reads of two keys in two groups, with 64
  *       requests in flight.
  *   <li>{@code contention}: one client and 64 clients whose transactions add to two of ten
- *       accounts. The clients share one router, and time out after two seconds.
+ *       accounts. The clients share one router (which sends their requests to the leaders), and
+ *       time out after two seconds.
  *   <li>{@code transfers}: 64 clients that read two of 10,000 accounts, and write both if neither
  *       has changed. A transfer is retried after a conflict, and counts as one operation. A final
  *       check verifies that the balances have changed and that their total has not.

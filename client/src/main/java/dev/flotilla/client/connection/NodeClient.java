@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *   <li>deadline passed: TIMEOUT; UNKNOWN for a command that was sent, otherwise NOT_APPLIED.
  * </ul>
  *
- * <p>The router limits the requests in flight, so this class does not.
+ * <p>The caller limits the requests in flight, so this class does not.
  *
  * <p>The client connects when there is a request to send. One event loop owns all state; submitting
  * threads only enqueue and wake it once per batch. Callbacks run on that loop, or on the submitting

@@ -73,7 +73,7 @@ final class Pings {
     replyCount = Math.min(replyCount + 1, WARM_UP_PINGS + MAX_DOUBLINGS);
     // The WAN round-trip time is 0 for a link that is fast enough to be within one data centre.
     boolean looksNear = roundTrip.wanRttNanos() == 0;
-    // Only the current sample proves that the node is near; older ones may be from another stream.
+    // Only the current sample proves that the node is near; older ones may predate a reconnect.
     isNear |= RoundTrip.wanRtt(nowNanos - sentNanos) == 0;
     if (isNear || replyCount >= WARM_UP_PINGS || roundTripNanos != 0) {
       roundTripNanos = isNear && !looksNear ? roundTripNanos : roundTrip.nanos();
@@ -84,7 +84,7 @@ final class Pings {
     inFlight = false;
   }
 
-  /** Forgets the outstanding ping, whose reply cannot arrive on the new stream. */
+  /** Forgets the outstanding ping, whose reply cannot arrive after a reconnect. */
   void onReconnect() {
     isNear = false;
     inFlight = false;

@@ -20,12 +20,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A local shared/exclusive lock table that keeps the two-phase commit attempts of one router from
- * conflicting in the cluster, which would cost extra commits and back-off. An attempt holds the
- * keys that it locks in the prepare phase exclusively. The keys of the primary group (the one that
- * stores the commit decision), which the Commit request writes without locking them, are held in
- * shared mode. An attempt acquires all its keys atomically, and never before an older transaction
- * that waits for one of them, so there is no starvation or deadlock.
+ * A local shared/exclusive lock table that keeps the two-phase commit attempts of one client or
+ * balancer from conflicting in the cluster, which would cost extra commits and back-off. An attempt
+ * holds the keys that it locks in the prepare phase exclusively. The keys of the primary group (the
+ * one that stores the commit decision), which the Commit request writes without locking them, are
+ * held in shared mode. An attempt acquires all its keys atomically, and never before an older
+ * transaction that waits for one of them, so there is no starvation or deadlock.
  *
  * <p>A client has a second queue, for the attempts of its optimistic transactions ({@code
  * FlotillaClient.transact}).

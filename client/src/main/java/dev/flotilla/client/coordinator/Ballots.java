@@ -5,11 +5,11 @@ import dev.flotilla.proto.operation.TxnLimits;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A Lamport-style clock that issues ballots, the timestamps that order a router's transactions for
- * wait-die deadlock prevention. The clock counts microseconds, and jumps ahead to every ballot seen
- * in a lock or a fence (the ballot up to which a slot rejects commits). Routers that compete for
- * keys thus agree on which transaction is older, without using the time of day. Correctness does
- * not depend on the clock. Thread-safe.
+ * A Lamport-style clock that issues ballots, the timestamps that order transactions for wait-die
+ * deadlock prevention. Each transaction coordinator has one such clock. The clock counts
+ * microseconds, and jumps ahead to every ballot seen in a lock or a fence (the ballot up to which a
+ * slot rejects commits). Coordinators that compete for keys thus agree on which transaction is
+ * older, without using the time of day. Correctness does not depend on the clock. Thread-safe.
  */
 final class Ballots {
   /**

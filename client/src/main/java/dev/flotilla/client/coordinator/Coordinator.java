@@ -15,9 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The two-phase commit coordinator of one router. Applies admission control and holds the state
- * that the {@link TxnCall}s (one per running transaction) share. A transaction counts against the
- * limits until its locks are resolved, which happens after its caller has the response.
+ * The two-phase commit coordinator of one client or balancer. Applies admission control and holds
+ * the state that the {@link TxnCall}s (one per running transaction) share. A transaction counts
+ * against the limits until its locks are resolved, which happens after its caller has the response.
  * Thread-safe.
  */
 public final class Coordinator implements TxnService {
@@ -57,7 +57,7 @@ public final class Coordinator implements TxnService {
   /** Issues the timestamps that decide which of two conflicting transactions is older. */
   final Ballots ballots;
 
-  /** Orders this router's transactions that share keys. */
+  /** Orders this coordinator's transactions that share keys. */
   final AttemptQueue queue;
 
   final LockCleanup lockCleanup;
@@ -114,9 +114,9 @@ public final class Coordinator implements TxnService {
   }
 
   /**
-   * Releases a caller's reservations (advisory holds on contended keys, "claims" on the wire), with
-   * one empty snapshot read for each part (one group's share of the keys). The responses are
-   * ignored, because reservations soon expire anyway.
+   * Releases a caller's reservations (advisory locks that keep an optimistic transaction from
+   * starving, "claims" on the wire), with one empty snapshot read for each part (one group's share
+   * of the keys). The responses are ignored, because reservations soon expire anyway.
    */
   private CompletableFuture<KvAnswer> releaseReservations(TxnPlan plan, long timeoutNanos) {
     Snapshot.Builder end = plan.withReservation(Snapshot.newBuilder().setEndsClaims(true));

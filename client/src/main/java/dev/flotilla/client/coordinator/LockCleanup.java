@@ -26,6 +26,8 @@ import java.util.function.ToIntFunction;
  * slots. Items that a group rejects are regrouped by the newest slot table and retried.
  * Thread-safe. Futures always complete normally, by the timeout or shortly after, with whether
  * every owner has confirmed.
+ *
+ * @param router sends a step to the leader of the group that owns its slot
  */
 record LockCleanup(StepRouter router) {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);

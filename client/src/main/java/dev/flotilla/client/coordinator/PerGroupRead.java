@@ -34,7 +34,10 @@ final class PerGroupRead {
 
   private final StepRouter router;
   private final TxnPlan plan;
+
+  /** Sends the requests, and backs off between rounds, until the read's timeout. */
   private final TxnDeadline deadline;
+
   private final boolean mayLock;
   private final TxnResults results;
   private final long startNanos;

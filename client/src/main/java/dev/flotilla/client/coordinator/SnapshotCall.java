@@ -43,7 +43,9 @@ final class SnapshotCall {
    */
   static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
+  /** Sends each request to its group's leader. */
   private final StepRouter router;
+
   private final TxnPlan plan;
   private final TxnDeadline deadline;
   private final long startNanos;
@@ -121,8 +123,8 @@ final class SnapshotCall {
             .setPart(part.message().setMaxValueBytes(valueBytes))
             .setStampsOnly(stampsOnly);
     if (!stampsOnly) {
-      // The first round also places the caller's reservation (an advisory hold on the keys), if
-      // any.
+      // A caller that reads in order to write may reserve the keys in the first round. A
+      // reservation is an advisory lock that keeps other writers from starving the caller.
       plan.withReservation(snapshot);
     }
     boolean largeResponse =

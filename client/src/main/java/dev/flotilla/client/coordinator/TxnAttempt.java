@@ -58,7 +58,10 @@ final class TxnAttempt {
   record Result(KvAnswer answer, boolean retryable, long fence) {}
 
   private final Coordinator coordinator;
+
+  /** Sends each step (Prepare, Commit or Resolve) to its group's leader. */
   private final StepRouter router;
+
   private final TxnPlan plan;
   private final TxnIdentity identity;
   private final TxnDeadline deadline;
@@ -309,6 +312,8 @@ final class TxnAttempt {
    * transactions waits (wait-die), which prevents deadlock.
    */
   private boolean mayWait(TxnPart part, StepAnswer refused) {
+    // If a slot migration has split the part's keys between groups, a new attempt must regroup
+    // them.
     if (part.spansGroups(router.slots())) {
       return false;
     }

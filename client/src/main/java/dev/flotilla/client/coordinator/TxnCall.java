@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs one transaction, by making two-phase commit attempts ({@link TxnAttempt}) until one has a
  * final result or the deadline passes. A read-only transaction first tries a lock-free {@link
- * SnapshotCall} or {@link PerGroupRead}. The call may stop at any point, because the nodes resolve
- * abandoned locks. A part is one group's share of the operations, and "anchor" is the wire name of
- * the primary.
+ * SnapshotCall}, or a {@link PerGroupRead} if it need only be atomic within each group. The call
+ * may stop at any point, because the nodes resolve abandoned locks. A part is one group's share of
+ * the operations, and the router sends it to that group's leader. The primary ("anchor" on the
+ * wire) is the slot that stores the commit decision.
  *
  * <p>Each attempt begins after the previous one has ended, so the fields need no lock.
  */
@@ -191,6 +192,7 @@ final class TxnCall {
               if (result.retryable()) {
                 retry(result, attempt.hasLocked());
               } else if (plan.isPerGroupRead() && isTooLarge(result.answer())) {
+                // Read again, this time without the fallback to a locking read.
                 afterRead(new PerGroupRead(router, plan, deadline, false).run());
               } else {
                 finish(result.answer());

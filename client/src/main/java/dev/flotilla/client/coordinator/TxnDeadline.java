@@ -22,7 +22,10 @@ final class TxnDeadline {
   private static final long MAX_DEADLINE_MARGIN_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   private final Coordinator coordinator;
+
+  /** Sends each step to its group's leader, and provides the clock and the timer. */
   private final StepRouter router;
+
   private final long timeoutNanos;
   private final RetryPolicy retryPolicy;
   private long deadlineNanos;

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sequence number and fingerprint (a hash of the operations) that all Commits of a transaction
  * carry, so that a retry session (a client session for deduplication) recognises retries. The
- * router allocates a number only at the first Commit, because a session retains all results above
- * its lowest outstanding number. Only one thread at a time may use an instance.
+ * router, which sends requests to the groups' leaders, allocates a number only at the first Commit,
+ * because a session retains all results above its lowest outstanding number. Only one thread at a
+ * time may use an instance.
  */
 final class TxnIdentity {
   private final StepRouter router;

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The properties that all two-phase commit attempts of a transaction share, regardless of which
  * groups own its slots. The primary key is the first key, whose group stores the commit decision. A
- * part is one group's share of the operations, and a step is one request to a group. A reservation
+ * part is one group's share of the operations, and a step is one request to a group. The router is
+ * the component of a client or balancer that sends the steps to the groups' leaders. A reservation
  * ("claim" on the wire) is an advisory hold on contended keys that makes younger writers yield to
  * an older one.
  */

@@ -108,6 +108,7 @@ final class TxnResults {
     if (!primary.isOk()) {
       return failureAnswer(primary);
     }
+    // A deduplicated retry has no results if the primary stored only the outcome.
     if (result.getResultsOmitted()) {
       return new KvAnswer.Committed(primary.group(), primary.term(), List.of());
     }

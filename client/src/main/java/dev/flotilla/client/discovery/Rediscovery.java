@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Fetches the cluster's layout (the groups, their members and the owner of each slot) from the seed
- * addresses again while a router cannot reach a group. All nodes may have restarted at new
- * addresses, in which case no known address can report the change.
+ * addresses again while a router (which sends each request to its group's leader) cannot reach a
+ * group. All nodes may have restarted at new addresses, in which case no known address can report
+ * the change.
  */
 public final class Rediscovery {
   private static final long PAUSE_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -131,9 +131,10 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   /**
-   * Checks a group's availability with a linearizable read, and reports success as an empty write
-   * result. The read needs a quorum just as a no-op write does, but does not require the user to
-   * have the monitoring privilege ({@code observe}).
+   * Checks a group's availability with a small linearizable read (of its oldest and newest
+   * revision), and reports success as an empty write result. The read needs a quorum just as a
+   * no-op write does, but does not require the user to have the monitoring privilege ({@code
+   * observe}).
    */
   private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
     return execute(

@@ -177,6 +177,8 @@ final class CallQueue {
     long bytes = 0;
     while (!waiting.isEmpty() && batch.size() < mode.maxCalls) {
       PendingCall call = waiting.getFirst();
+      // Fails the call if it may have been applied under another user, because its retry would not
+      // be deduplicated.
       call.requireSameUser(user);
       if (!call.answer.isDone()) {
         bytes += call.bytes;

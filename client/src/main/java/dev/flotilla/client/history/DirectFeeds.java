@@ -23,6 +23,7 @@ public record DirectFeeds(
   @Override
   public Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read groupState, Subscriber subscriber) {
+    // Read from revision "from", on a replica that is at least as current as groupState.
     Poller poller =
         new Poller(
             new HistoryReader(service, group, options, filter),
@@ -99,6 +100,7 @@ public record DirectFeeds(
               close();
               subscriber.onCompacted();
             } else {
+              // Retry after a pause, unless the failed read has already taken that long.
               loop.retrySince(startNanos, this::resume);
             }
           });

@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
  *   <li>A group that the position lacks was created later, and is read from its start.
  *   <li>A removed group stays in the position. If the watch had not read that group up to its last
  *       freeze, the watch has missed changes.
- *   <li>A position beyond the end of a group's log comes from another history, so the watch has
- *       missed changes.
+ *   <li>A position beyond the end of a group's log refers to a different log, such as the one
+ *       before a restore, so the watch has missed changes.
  * </ul>
  */
 public final class KeyWatch {
@@ -312,7 +312,8 @@ public final class KeyWatch {
     }
 
     void subscribe(MvccAnswer.Read groupState) {
-      // The old subscription closes last, so that a shared feed does not become idle in between.
+      // The old subscription closes last, so that the group's change feed has a subscriber
+      // throughout.
       Feeds.Subscription old = subscription;
       state = groupState;
       subscription =
@@ -350,8 +351,8 @@ public final class KeyWatch {
       if (!changes.isEmpty()) {
         listener.onChanges(changes, position());
       } else if (marker == null) {
-        // Even a client without changes needs a position past the migration's source before that
-        // group is removed.
+        // Report the position after a marker even without changes. A client that resumed from an
+        // older position after the source group's removal would be told that changes were lost.
         report();
       }
     }

@@ -24,10 +24,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Creates and tracks the watches on sharded keys of one process, and notifies them when groups are
- * added to or removed from the cluster's layout (the groups, their members and the owner of each
- * slot). A group's epoch is the slot table version of its last slot migration. A watch's position
- * is the next log index to read in each group.
+ * Creates and tracks one process's watches on the keys that are sharded by slot, and notifies them
+ * when groups are added to or removed from the cluster's layout (the groups, their members and the
+ * owner of each slot). A group's epoch is the slot table version of its last slot migration. A
+ * watch's position is the next log index to read in each group.
  */
 public final class KeyWatches implements AutoCloseable {
   /** How long a position query waits for a group that has never had a slot. */
@@ -129,7 +129,7 @@ public final class KeyWatches implements AutoCloseable {
   /**
    * Falls back to the start of the log if a bootstrapping group does not respond, so that it does
    * not delay watches. Such a group has had no changes. A real response is preferred, because the
-   * group's history may begin later.
+   * group's retained change history may not reach back to the start of the log.
    */
   private CompletableFuture<MvccAnswer> orLogStart(int group, CompletableFuture<MvccAnswer> state) {
     // An empty state at term 0 and log index 0.
@@ -192,7 +192,8 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   private void onLayout(Layout layout) {
-    // The count reveals a group that was created and removed between two layouts.
+    // A removed group keeps its epoch, so the count reveals a group that was created and removed
+    // between two layouts.
     int moved = layout.slots().groupEpochs().size();
     if (!layout.kvGroups().equals(groups) || moved != migratedGroupCount) {
       groups = layout.kvGroups();

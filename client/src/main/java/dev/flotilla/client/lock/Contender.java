@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Contender {
   /**
-   * The page size of a scan. It stays below 16 KiB, the response size above which a read must first
-   * reserve memory.
+   * The page size of a scan. A read that may return more than 16 KiB would first have to reserve
+   * memory for its response.
    */
   private static final int PAGE_BYTES = 12 << 10;
 

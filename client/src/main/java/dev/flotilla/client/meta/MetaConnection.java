@@ -14,8 +14,9 @@ import java.util.Map;
 
 /**
  * A self-contained connection to the metadata group (the Raft group that stores the cluster's
- * configuration), for a process that has no other router. It keeps a copy of the cluster's layout
- * (the groups, their members and the owner of each slot).
+ * configuration), for a process that has no other {@link Router} (the component that sends a
+ * request to its group's leader). The connection keeps a copy of the cluster's layout (the groups,
+ * their members and the owner of each slot).
  */
 public final class MetaConnection implements AutoCloseable {
   private final ThreadTimer timer = new ThreadTimer("meta-timer");

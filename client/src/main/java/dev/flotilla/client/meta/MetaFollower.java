@@ -43,8 +43,8 @@ public final class MetaFollower implements AutoCloseable {
 
   /**
    * The timeout after which a long poll is repeated, because the replica may be partitioned. It is
-   * short because the copy may hold the slot table, whose update a router needs to reach a migrated
-   * slot.
+   * short because the copy may hold the slot table, without whose update requests cannot reach a
+   * migrated slot.
    */
   private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(2), null);
 

@@ -83,14 +83,16 @@ public final class MetaLayout {
   }
 
   /**
-   * Keeps a router's layout up to date until the follower is closed. The router keeps its last
-   * layout while the metadata group is unavailable.
+   * Keeps the layout of a router (which sends each request to its group's leader) up to date until
+   * the returned watch is closed. The router keeps its last layout while the metadata group is
+   * unavailable.
    *
    * @return empty when the cluster has no metadata group
    */
   public static Optional<MetaFollower> follow(Router router, RouterEnvironment environment) {
     return MetaStore.of(router.groups(), router, environment)
         .map(meta -> {
+          // Lets the router read the feature level on demand, because the watch may lag.
           MetaLevel level = new MetaLevel(() -> fetchLevel(meta, router), environment.timer());
           router.setLevelSource(level);
           return meta.follow(PREFIX, new RouterUpdater(router, level)::update);

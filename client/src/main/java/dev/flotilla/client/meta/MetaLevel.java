@@ -8,9 +8,9 @@ import java.util.function.Supplier;
 
 /**
  * Reads the feature level (the cluster-wide version that enables new formats) from the metadata
- * group on demand, because the router's copy, which a {@link MetaFollower} updates in the
- * background, may be seconds behind. Concurrent callers share one read, so requests that need a
- * higher level do not overload that group.
+ * group on demand. The router (which sends each request to its group's leader) has a copy, but that
+ * is updated in the background and may be seconds behind. Concurrent callers share one read, so
+ * requests that need a higher level do not overload the metadata group.
  */
 final class MetaLevel implements LevelSource {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);

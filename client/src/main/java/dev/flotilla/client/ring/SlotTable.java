@@ -14,7 +14,7 @@ import java.util.TreeMap;
 /**
  * The mapping from slots to groups at one epoch (the table's version). Immutable; a newer epoch
  * replaces the whole table. A consistent-hash ring computes only the first table. Later tables may
- * differ from the ring, so the router always uses this table.
+ * differ from the ring, so requests are always routed by this table.
  */
 public final class SlotTable {
   private final long epoch;

@@ -8,7 +8,7 @@ import java.security.NoSuchAlgorithmException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The options of one call to a router.
+ * The options of one call to a router, which sends a request to its group's leader and retries it.
  *
  * @param timeoutNanos the timeout, or 0 for the router's default, which is also the maximum
  * @param identity the caller's identity for deduplication, or null if only the router's internal

@@ -5,8 +5,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A router's view of a Raft group, taken first from the configuration and then from the group's
- * nodes.
+ * A client's or balancer's view of a Raft group, taken first from the configuration and then from
+ * the group's nodes.
  *
  * @param leader the leader, or null if it is unknown
  * @param term the newest known term, or 0 if none is known

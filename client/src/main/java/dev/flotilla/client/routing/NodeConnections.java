@@ -6,7 +6,7 @@ import dev.flotilla.proto.client.v1.Reply;
 import java.util.Map;
 import java.util.function.Consumer;
 
-/** The router's transport: a request channel to each node. */
+/** The transport over which a client or balancer sends its requests: a channel to each node. */
 public interface NodeConnections extends AutoCloseable {
   /**
    * Returns the channel to a node, whether or not the node is reachable. The channel of an unknown

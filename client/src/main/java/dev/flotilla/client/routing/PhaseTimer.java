@@ -2,8 +2,8 @@ package dev.flotilla.client.routing;
 
 /**
  * Breaks the latency of an operation or a batch down into phases. Each instant belongs to exactly
- * one phase, even while several groups are queried concurrently. It implements {@link RetryPolicy}
- * to receive the router's reports of waits and retries. Thread-safe.
+ * one phase, even while several groups are queried concurrently. The timer implements {@link
+ * RetryPolicy} because a request's policy is notified of its waits and retries. Thread-safe.
  */
 public final class PhaseTimer implements RetryPolicy {
   private static final int PHASE_COUNT = LatencyPhase.values().length;

@@ -4,8 +4,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a caller stop a call's retries before the deadline or continue them beyond it, and observe
- * the call's waits and retries. The router calls the methods on any thread, so they must be fast
- * and thread-safe.
+ * the call's waits and retries. A call is one request to the cluster, with all its attempts. The
+ * methods may run on any thread, so they must be fast and thread-safe.
  */
 public interface RetryPolicy {
   RetryPolicy UNTIL_DEADLINE = new RetryPolicy() {};

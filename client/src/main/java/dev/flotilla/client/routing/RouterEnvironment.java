@@ -5,8 +5,8 @@ import dev.flotilla.proto.task.Tasks;
 import java.util.random.RandomGenerator;
 
 /**
- * The router's clock, timer and source of randomness, which are injected so that a simulation can
- * replace them.
+ * The clock, timer and source of randomness of the router (the component that sends a request to
+ * its group's leader). They are injected so that a simulation can replace them.
  *
  * @param random generates client ids and jitter; must be unpredictable, and thread-safe if several
  *     threads call the router

@@ -3,7 +3,7 @@ package dev.flotilla.client.routing;
 import java.time.Duration;
 
 /**
- * The router's limits.
+ * The limits of the router, which sends each request to its group's leader and retries it.
  *
  * @param defaultTimeout the default timeout, which is also the longest allowed
  * @param maxInFlightPerGroup the limit beyond which requests to a group are rejected immediately,

@@ -241,8 +241,9 @@ public final class BalancerMembership implements AutoCloseable {
    */
   private CompletableFuture<Void> onLeaseRenewed(long revision) {
     renewedNanos = now();
-    // A new leader of the metadata group restarts all lease timers. Other leases are checked here,
-    // because only a successful write proves that it has done so.
+    // A new leader of the metadata group restarts all lease timers. Other balancers' leases are
+    // checked only after a successful write, which proves that the restart has happened, so that
+    // time without a leader does not count as missed renewals.
     for (BalancerRecord other : roster().alive()) {
       if (!other.getName().equals(self.getName())
           && !roster().mastersOf(other).isEmpty()

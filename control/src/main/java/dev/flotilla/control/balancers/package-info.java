@@ -1,5 +1,6 @@
 /**
  * Lease-based membership of the balancers, and leader election for each Redis Sentinel master name.
+ * The elected balancer is reported to Sentinel clients as the master.
  *
  * <p>Each balancer has a permanent record in the metadata group, and a second key attached to a
  * lease that the balancer renews. When a master's lease expires, the other balancers compete for

@@ -84,6 +84,7 @@ public final class ClusterMonitor {
     Poll poll = new Poll();
     return poll.query(Stream.concat(members, addresses.stream()))
         .thenApply(_ -> {
+          // Close the connections to all nodes that this poll did not query.
           admin.retainOnly(poll.queried);
           return buildView(known, poll.answers);
         });

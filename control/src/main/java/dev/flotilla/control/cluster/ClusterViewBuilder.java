@@ -234,7 +234,8 @@ final class ClusterViewBuilder {
             .mapToLong(ClusterViewBuilder::leaderlessMillis)
             .min()
             .orElse(0);
-    // A former leader's "time since leader contact" includes the time it was leader.
+    // A former leader's "time since leader contact" includes the time it was leader, so go back no
+    // further than the previous poll.
     return Math.max(previous.atMillis(), atMillis - leaderlessMillis);
   }
 
@@ -294,7 +295,7 @@ final class ClusterViewBuilder {
     }
     return switch (replica.getMembershipStatus()) {
       case MEMBERSHIP_STATUS_JOINING -> State.JOINING;
-      // The replica lost its data, so it is not the one that the group registered for this node.
+      // The node lost its data, and the group has not yet admitted its new replica.
       case MEMBERSHIP_STATUS_REPLACED -> State.REPLACED;
       case MEMBERSHIP_STATUS_REMOVED -> State.REMOVED;
       case MEMBERSHIP_STATUS_MEMBER, MEMBERSHIP_STATUS_UNSPECIFIED, UNRECOGNIZED ->

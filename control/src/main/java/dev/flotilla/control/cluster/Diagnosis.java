@@ -136,7 +136,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
     /**
      * Returns whether clients depend on the group. They do not depend on the metadata group, or on
-     * a group for sharded keys that owns no slots.
+     * a {@code KV} group (one that stores keys by slot) without slots.
      */
     private boolean hasData(Group group) {
       boolean ownsNoSlots =

@@ -19,8 +19,9 @@ import java.util.stream.Stream;
 
 /**
  * Polls the nodes in round-robin order for the cluster layout (the groups, their members and the
- * slot assignment), and passes it to a router. Watching the metadata group is not enough, because
- * that group may be down or may have moved to nodes that the router does not know.
+ * slot assignment), and passes it to a router, which sends each request to its group's leader.
+ * Watching the metadata group is not enough, because that group may be down or may have moved to
+ * nodes that the router does not know.
  */
 public final class LayoutRefresh implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(1);

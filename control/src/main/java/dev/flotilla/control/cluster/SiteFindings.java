@@ -10,7 +10,8 @@ import java.util.List;
 /**
  * Finds the problems with sites (data centres) for a {@link Diagnosis}. A group that would become
  * unavailable if a site failed is not reported for that reason alone. With two sites this risk is
- * expected, and with more it results from nodes being down, which are reported separately.
+ * expected, and with more it results from nodes being down, which are reported separately. Phrases
+ * list their singular and plural forms as {@code {it|they}}.
  */
 final class SiteFindings {
   private SiteFindings() {}

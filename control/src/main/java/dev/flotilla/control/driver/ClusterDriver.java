@@ -201,7 +201,8 @@ public final class ClusterDriver implements AutoCloseable {
     round.start(plan);
     leaderMoves.advance(baseState, reports, nowNanos, round);
     replicaMoves.advance(baseState, reports, nowNanos, round);
-    // Record when a group's membership changed unplanned, or its data size became unbalanced.
+    // Record the time at which a group's membership changed outside any plan, or its data size
+    // moved far from its fair share.
     round.recordTimestamps(plan);
     StateChange change = round.change();
     return change.isEmpty()

@@ -174,7 +174,8 @@ final class PlacementRound {
       }
       boolean changed =
           !stored.hasReplicaMove() && group.getMembers().getIndex() != stored.getMembersIndex();
-      // A group is uneven if its data size per unit of weight is far from the mean.
+      // A group is uneven if its data size, divided by its configured weight on the ring, is far
+      // from the mean.
       boolean uneven = plan.uneven().contains(group.getId());
       boolean balanceChanged = uneven != (stored.getUnevenSinceMillis() != 0);
       GroupSpec.Builder spec = changed || balanceChanged ? edit(group.getId()) : null;

@@ -79,6 +79,7 @@ final class HealthTracker {
     Set<Integer> reachedByLeaders = reachedByLeaders(settings);
     nodes.forEach((node, history) -> {
       boolean reachable = reachedByLeaders.contains(node) || scores.isReachableByPeers(node);
+      // Accumulate how long the node has been unreachable, unhealthy or healthy.
       history.advance(runNanos - assessedNanos, scores.of(node), reachable, settings);
     });
     assessedNanos = runNanos;

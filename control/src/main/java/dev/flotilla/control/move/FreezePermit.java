@@ -8,8 +8,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A FIFO permit that lets only one move (slot migration) at a time freeze its slots, which blocks
- * their requests for the handover. A gap follows each freeze, so that key listings and new watches
- * find a moment in which no group is frozen. Correctness does not depend on this class.
+ * their requests for the handover. A gap follows each freeze, so that key listings and new watches,
+ * which need all slots, find a moment in which none is frozen. Correctness does not depend on this
+ * class.
  */
 final class FreezePermit {
   /**

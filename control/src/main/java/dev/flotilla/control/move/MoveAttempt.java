@@ -50,8 +50,8 @@ final class MoveAttempt {
   }
 
   /**
-   * Returns the limits for the source group's next attempt. The result is final once this attempt
-   * has ended.
+   * Returns the limits (number of slots, freeze duration and throttling) for the source group's
+   * next attempt. The result is final once this attempt has ended.
    */
   AttemptLimits nextLimits() {
     return limits;
@@ -167,6 +167,7 @@ final class MoveAttempt {
   }
 
   private Move recordFailure(MoveFailure failure) {
+    // "Too busy" means that the slots changed faster than they could be copied.
     if (failure.isTooBusy()) {
       limits = limits.afterTooBusy(move.getSlotsCount());
     }

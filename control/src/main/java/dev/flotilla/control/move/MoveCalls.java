@@ -16,7 +16,8 @@ import java.util.function.IntFunction;
 
 /**
  * Sends the commands and queries of a move (slot migration) to a group, and charges their duration
- * to the {@link Throttle}. Futures fail with a {@link MoveFailure}.
+ * to the {@link Throttle}, which gives moves less time the more client requests the groups report.
+ * Futures fail with a {@link MoveFailure}.
  */
 final class MoveCalls {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);

@@ -126,6 +126,7 @@ public final class SlotMover {
     if (state.featureLevel() < Levels.V0_2 || !state.slotMigrationEnabled()) {
       return;
     }
+    // Moves get this share of the time even under the highest client load.
     context.throttle().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     MisplacedSlots misplaced = new MisplacedSlots(state, ring(state));
     if (running.isEmpty() && misplaced.sources().isEmpty()) {
@@ -211,6 +212,7 @@ public final class SlotMover {
 
   private void track(int source, MoveAttempt attempt, CompletableFuture<?> ended) {
     running.put(source, attempt);
+    // Plan again as soon as the move is decided and its slots are served again.
     var _ = attempt.slotsAvailable().thenRun(this::schedulePlan);
     var _ =
         ended.whenComplete((_, failure) -> {

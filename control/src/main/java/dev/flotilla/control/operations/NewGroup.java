@@ -3,7 +3,7 @@ package dev.flotilla.control.operations;
 import java.util.List;
 
 /**
- * A request to add a Raft group.
+ * A request to add a Raft group. Naming a group that is being removed cancels its removal.
  *
  * @param kind {@code kv} for sharded keys, or {@code mvcc} for a separate, etcd-compatible set of
  *     keys

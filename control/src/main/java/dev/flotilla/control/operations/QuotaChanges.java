@@ -57,9 +57,9 @@ final class QuotaChanges {
               + " processes are upgraded, run flotilla upgrade finalize.");
     }
     // Replacing a quota keeps its retired counters (those inherited from removed groups). From
-    // release 0.6 on, usage is measured in exact sizes, which include all Redis stream entries. An
-    // upgrade recounts an older quota that way and raises its limit by the difference; replacing
-    // the quota drops that allowance.
+    // release 0.6 on, usage is measured in "exact sizes", which include all Redis stream entries.
+    // An upgrade raises an older quota's limit by the bytes that this adds to its usage; replacing
+    // the quota drops that increase.
     Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
     Quota stored =
         quota.toBuilder()

@@ -35,6 +35,10 @@ final class ColocationPenalty {
     hasSites = sites.isEnabled();
   }
 
+  /**
+   * Returns the penalty of a group's voters. A {@link DraftNode} is the placement planner's model
+   * of a node.
+   */
   int of(List<DraftNode> voters) {
     return afterMove(voters, null, null);
   }

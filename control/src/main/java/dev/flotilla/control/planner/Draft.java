@@ -184,6 +184,7 @@ final class Draft {
       Optional<String> blockReason) {
     PlanStep step = PlanStep.of(rule, group.id, from.id, to.id, reason, blockReason);
     steps.add(step);
+    // An empty check result means that nothing in the group's membership blocks the step.
     if (step.isWaiting() && rule.movesReplica() && SafetyLimits.checkGroupStable(group).isEmpty()) {
       queuedMoves++;
     }

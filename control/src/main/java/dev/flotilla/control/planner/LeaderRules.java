@@ -70,8 +70,8 @@ final class LeaderRules {
             .min(bestLeaderFirst(group));
     if (target.isPresent()) {
       // A transfer to a more preferred site (lower rank) skips the check for many unreachable
-      // nodes, which checkAutomaticStepsAllowed adds. If it were blocked here, moveToPreferredSite
-      // could not plan it either.
+      // nodes, which checkAutomaticStepsAllowed adds. Even a blocked transfer counts as planned, so
+      // moveToPreferredSite would skip the group.
       Optional<String> blockReason =
           target.get().siteRank < from.siteRank
               ? limits.checkPlacementEnabled()

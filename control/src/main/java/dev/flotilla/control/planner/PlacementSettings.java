@@ -204,8 +204,9 @@ public final class PlacementSettings {
 
   /**
    * Returns the failure detector's settings with the delays after which a node counts as degraded
-   * (persistently slow), recovered or dead. With multiple data centres, the time at which a node
-   * became reachable again is retained for {@link #minUptime}.
+   * (persistently slow), recovered or dead. With multiple data centres, the cluster remembers for
+   * {@link #minUptime} that an unreachable node has come back, in order to delay giving it
+   * leaderships.
    */
   public HealthSettings applyTo(HealthSettings health) {
     return health
@@ -272,7 +273,9 @@ public final class PlacementSettings {
   }
 
   /**
-   * Returns whether to balance the groups' data sizes: {@code auto}, {@code true} or {@code false}.
+   * Returns whether to balance the groups' data sizes: {@code true}, {@code false} or {@code auto}.
+   * Unlike {@code true}, {@code auto} does not start an upgraded cluster's first slot migration,
+   * which would lock out Java clients of release 0.1.
    */
   String balanceBytes() {
     return value(Key.BALANCE_BYTES);

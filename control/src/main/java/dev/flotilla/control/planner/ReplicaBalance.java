@@ -88,8 +88,8 @@ final class ReplicaBalance {
 
   /**
    * Returns whether the move is allowed. An operator must not have pinned the group to its nodes,
-   * and the move must neither concentrate the voters in fewer zones or machines nor give one site
-   * (data centre) a majority.
+   * or configured the two nodes in different pools. The move must neither concentrate the voters in
+   * fewer zones or machines nor give one site (data centre) a majority.
    */
   private boolean mayMove(DraftGroup group, DraftNode from, DraftNode to) {
     return group.isActive()

@@ -157,6 +157,7 @@ final class VoterRules {
   }
 
   void spreadOverFailureDomains() {
+    // A balancing target is a healthy node that accepts more replicas.
     List<DraftNode> usable =
         draft.nodes().stream()
             .filter(DraftNode::isBalancingTarget)
@@ -189,6 +190,7 @@ final class VoterRules {
     for (DraftNode from : group.voters) {
       for (DraftNode to : usable) {
         int after = draft.colocationPenalty.afterMove(group.voters, from, to);
+        // Replicas move only within a node pool, a configured set of nodes.
         if (after < before
             && !group.hasMember(to)
             && SafetyLimits.inSameNodePool(from, to)

@@ -228,11 +228,11 @@ public final class QuotaUsageCollector {
   }
 
   /**
-   * Sums the reports for one quota.
+   * Sums the reports for one quota. Release 0.5 missed some bytes, so after an upgrade the groups
+   * count them again, and the quota then switches to these exact sizes. The allowance is the amount
+   * by which that switch has raised the quota's limit.
    *
-   * @param recounts whether the groups are recounting the quota after an upgrade from release 0.5,
-   *     which missed some bytes, to switch it to exact sizes. A quota's allowance is the amount by
-   *     which such a recount has raised its limit
+   * @param recounts whether the quota is waiting for that switch
    */
   private QuotaStatus status(
       Quota quota,

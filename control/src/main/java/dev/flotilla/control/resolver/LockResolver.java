@@ -83,7 +83,10 @@ public final class LockResolver implements AutoCloseable {
   private final RouterEnvironment environment;
   private final Executor serial;
   private final ResolverCalls calls;
+
+  /** Wraps each round to report its failure. */
   private final PeriodicTask roundTask;
+
   private final Set<Integer> groupsBeingListed = new HashSet<>();
   private final Set<Resolution> inProgress = new HashSet<>();
   private boolean statusInFlight;

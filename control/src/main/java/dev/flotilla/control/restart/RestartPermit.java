@@ -132,6 +132,7 @@ public final class RestartPermit {
       seenRevision = state.revisionOf(StateKeys.RESTART_PERMIT);
       seenSinceMillis = now;
     }
+    // Given a time, restart() omits a permit that has expired by then.
     return state.restart(now).isEmpty() && now - seenSinceMillis >= ABANDONED_AFTER_MILLIS;
   }
 

@@ -68,6 +68,7 @@ final class SourceRetries {
           Optional.of(Reason.REFUSED);
       case OUT_OF_RANGE -> Optional.of(Reason.COMPACTED);
       case NOT_FOUND -> Optional.of(Reason.CHECKPOINT_LOST);
+      // The lease is the exclusive right to write to a backup location.
       case ALREADY_EXISTS -> Optional.of(Reason.LEASE_TAKEN);
       case ABORTED -> Optional.of(Reason.LEASE_LOST);
       default -> Optional.empty();

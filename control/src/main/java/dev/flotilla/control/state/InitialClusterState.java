@@ -45,7 +45,10 @@ public record InitialClusterState(
     return transaction;
   }
 
-  /** Returns the state that {@link #bootstrapTransaction} writes, at revision 1. */
+  /**
+   * Returns the state that {@link #bootstrapTransaction} writes, parsed from an in-memory copy of
+   * the metadata group's keys at revision 1.
+   */
   public ClusterState state() {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
     records()

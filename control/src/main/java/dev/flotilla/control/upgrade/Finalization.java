@@ -52,7 +52,8 @@ public final class Finalization {
    * Creates a finalization.
    *
    * @param initialState the state described by the configuration file, which is needed because
-   *     release 0.1 stored no group weights in the metadata group
+   *     release 0.1 did not store the groups' weights (their relative shares of the slots) in the
+   *     metadata group
    */
   public Finalization(
       StateStore store, FormatUpgrader formatUpgrader, InitialClusterState initialState) {

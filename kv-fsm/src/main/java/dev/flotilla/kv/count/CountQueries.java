@@ -53,6 +53,8 @@ public final class CountQueries {
 
   private KeyspaceCount.Builder count(CountKeyspace query, long nowMillis) {
     KeyspaceCount.Builder count = KeyspaceCount.newBuilder().setAppliedMillis(state.clockMillis());
+    // Counts the slots that are not moving, or returns null while an incremental scan is still
+    // initializing the counters.
     DatabaseTotals totals = counters.countServed();
     if (totals == null) {
       return count.setState(KeyspaceCount.State.STATE_SCANNING);
@@ -80,7 +82,8 @@ public final class CountQueries {
 
   /**
    * Returns whether the counter of due keys is accurate. Moves and the write intents (stored locks)
-   * of large transactions suspend the expiry of some keys, which the counter does not track.
+   * of transactions that span many log entries suspend the expiry of some keys, which the counter
+   * does not track.
    */
   private boolean canUseDueCounter() {
     return !state.slotMigrations().hasMovingSlots()

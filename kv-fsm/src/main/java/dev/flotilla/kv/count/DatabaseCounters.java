@@ -141,8 +141,8 @@ public final class DatabaseCounters implements KeyListener {
 
   /** Reads all keys of the databases, and returns a description of each counter that is wrong. */
   public List<String> audit() {
-    // The keys are collected first, because a read may trigger an engine write, which is not
-    // allowed during a scan.
+    // The keys are collected first, because a read may make the write-back cache flush records,
+    // which is not allowed during a scan.
     List<byte[]> keys = new ArrayList<>();
     scanIndex(keys::add);
     List<String> mismatches = new ArrayList<>();

@@ -78,6 +78,7 @@ final class SlotSetCounter {
   boolean advance(KvEngine engine, int records) {
     if (!isComplete()) {
       budget = records;
+      // Within a series, the ascending scans of the slots share one iterator, which is cheaper.
       engine.scanSeries(() -> scan(engine));
     }
     return isComplete();

@@ -164,8 +164,8 @@ final class WriteBackCache {
       return activeBytes() + bytes <= maxSegmentBytes;
     }
     // A record may leave a gap of its own size at the buffer's end. A quarter of the buffer is
-    // reserved for the records that the caller holds back (see ShortLivedRecords) and later puts
-    // without this check.
+    // reserved for short-lived records, such as locks, which the caller buffers separately and puts
+    // without this check if they survive.
     return activeBytes() + bytes <= segmentBytes
         && head - frozenFrom + 2 * bytes <= buffer.length - segmentBytes;
   }

@@ -153,6 +153,7 @@ public final class WriteBackEngine implements KvEngine {
     readSteps.add(1 + skippedTombstones() - tombstonesBefore);
   }
 
+  /** Runs several scans together, which the engine makes cheaper if they ascend in key order. */
   @Override
   public void scanSeries(Runnable scans) {
     engine.scanSeries(scans);

@@ -67,9 +67,10 @@ public final class IntentResolution {
     if (header == null || isBudgetExhausted()) {
       return header == null;
     }
-    // A header's lock number is the slot's revision when the header was created. The request
-    // carries the number that the commit decision recorded, or 0 to roll back. A header that a
-    // delayed duplicate of a lock request has recreated has another number, and is rolled back too.
+    // A slot's revision is a counter that each write or change of locks in the slot raises. A
+    // header's lock number is that revision when the header was created. The request carries the
+    // number that the commit decision recorded, or 0 to roll back. A header that a delayed
+    // duplicate of a lock request has recreated has another number, and is rolled back too.
     header = header.withOutcome(decidedLock.getNumber() == header.lockNumber());
     for (SlotRecord intent : nextIntents(slot, header)) {
       if (isBudgetExhausted()

@@ -123,8 +123,9 @@ public final class IntentSteps {
   }
 
   /**
-   * Raises the slot's revision, and returns the attempt's header or a new one. A new header takes
-   * that revision as its lock number, by which the commit decision later identifies it.
+   * Raises the slot's revision (each slot has its own counter), and returns the attempt's header or
+   * a new one. A new header takes that revision as its lock number, by which the commit decision
+   * later identifies it.
    */
   private IntentHeader openHeader(int slot, LargeStep step) {
     group.raiseRevision(slot);
@@ -217,6 +218,8 @@ public final class IntentSteps {
       intent = before.withStaged(group.revision(slot), 0);
       records.replace(KeyCodec.intent(slot, attempt, put.getKey()), before, intent);
     }
+    // With keepParts, the edits apply to the existing pages, and an empty staged page marks a
+    // deletion.
     DataRecord stored =
         put.getKeepParts() ? records.data(KeyCodec.dataKey(slot, put.getKey())) : null;
     List<PartEdit> pages = new ArrayList<>();

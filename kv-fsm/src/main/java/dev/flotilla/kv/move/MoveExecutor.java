@@ -116,6 +116,9 @@ public final class MoveExecutor {
     return ok();
   }
 
+  /**
+   * Gives up the frozen slots, and drops the exporter (the in-memory scan that produced the pages).
+   */
   private MoveResult.Builder release(long id, Release release) {
     MoveState outgoing = state.slotMigrations().outgoing();
     if (!outgoing.isInPhase(id, Phase.FROZEN)) {
@@ -166,6 +169,9 @@ public final class MoveExecutor {
     return incoming.isInPhase(id, Phase.COPYING) ? importPage(incoming, page) : outdatedStep();
   }
 
+  /**
+   * Returns whether the group owns the slot, is migrating it, or still stores its revision counter.
+   */
   private boolean isInUse(int slot) {
     return state.owns(slot)
         || state.slotMigrations().isMoving(slot)

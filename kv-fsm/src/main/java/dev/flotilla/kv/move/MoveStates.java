@@ -37,9 +37,10 @@ public record MoveStates(MoveState outgoing, MoveState incoming) {
   }
 
   /**
-   * Returns whether any slot is being handed over. A fully copied incoming move counts too, because
-   * the outgoing move may raise the group's epoch (the version of its slot assignment) above that
-   * of the incoming move before the incoming slots are served.
+   * Returns whether any slot is being handed over, so that scans and counts may miss its keys. A
+   * fully copied incoming move counts too. Callers cannot infer from the group's epoch (the version
+   * of its slot assignment) that those slots are served, because an outgoing move also raises the
+   * epoch.
    */
   public boolean hasSlotsInHandover() {
     return outgoing.awaitsCommitOrAbort() || incoming.awaitsCommitOrAbort();

@@ -39,6 +39,7 @@ final class SlotScan {
     // The key of a slot's revision counter is the slot's lowest key.
     byte[] resumeAt =
         from.size() < KeyCodec.PREFIX_BYTES ? KeyCodec.slotRevisionKey(0) : from.toByteArray();
+    // Declaring the ascending per-slot scans as a series makes them cheaper, with the same results.
     state.stagedWrites().scanSeries(() -> scan.read(state, slots, resumeAt));
     return scan;
   }

@@ -10,7 +10,8 @@ import java.util.OptionalLong;
 
 /**
  * The operations that treat a key's value as a {@link DecimalCounter}, a 64-bit integer stored as
- * decimal text.
+ * decimal text. A command's fingerprint is a hash that distinguishes a retry from a different
+ * command with the same sequence number.
  */
 enum CounterOperation implements KeyOperation {
   /**

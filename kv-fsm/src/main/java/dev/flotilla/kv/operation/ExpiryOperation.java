@@ -5,7 +5,11 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.proto.operation.CommandOperation;
 
-/** The operations that change when a key expires, and leave its value and revision unchanged. */
+/**
+ * The operations that change when a key expires. The value and its revision stay the same; only the
+ * key's change revision, which tracks changes of any kind, advances. A command's fingerprint is the
+ * hash by which its retries are recognized.
+ */
 enum ExpiryOperation implements KeyOperation {
   TOUCH {
     @Override

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The operations that put or delete a key's whole value. A put of a Redis collection may also keep
- * or edit the key's parts (sub-records, such as the pages of its B+tree).
+ * or edit the key's parts (sub-records, such as the pages of its B+tree). A command's fingerprint
+ * is a hash that distinguishes a retry from a different command with the same sequence number.
  */
 enum ValueOperation implements KeyOperation {
   PUT {

@@ -36,6 +36,7 @@ public final class QuotaAudit {
    * Returns a description of each counter that is wrong. All writes must have reached the engine.
    */
   public static List<String> findMismatches(KvEngine engine, QuotaLedger ledger, QuotaGroup group) {
+    // The record is empty if the group has never had a quota.
     if (ledger.rulesRecord().length == 0) {
       return List.of();
     }
@@ -57,6 +58,7 @@ public final class QuotaAudit {
         (key, value) -> {
           for (QuotaState quota : quotas) {
             UsageCounter counter = Objects.requireNonNull(quota.counter(measure));
+            // Only the records of user keys count, and one measure includes only keys with a TTL.
             if (RecordKind.of(key).countedKeys() > 0
                 && KeyCodec.userKey(key).startsWith(quota.prefix)
                 && isCounted(counter, KeyCodec.userKey(key))

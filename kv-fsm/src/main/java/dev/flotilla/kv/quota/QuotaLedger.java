@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Tracks a group's storage quotas, with the bytes and keys under each quota's key prefix, and
  * determines which writes are subject to a full quota. Usage is counted separately for each measure
- * that a quota needs: release 0.5's legacy sizes, exact sizes, or exact sizes of volatile keys
- * (keys with a TTL). The ledger does no work while there are no quotas.
+ * that a quota needs: legacy sizes (which, as in release 0.5, omit the entries of streams with
+ * consumer groups), exact sizes, or exact sizes of volatile keys (keys with a TTL). The ledger does
+ * no work while there are no quotas.
  */
 public final class QuotaLedger implements KeyListener {
   private static final QuotaState[] NONE = {};
@@ -57,8 +58,8 @@ public final class QuotaLedger implements KeyListener {
   private byte[] rulesRecord = NO_RULES;
 
   /**
-   * The latest time until which any quota is full. The full state expires unless new rules renew
-   * it.
+   * The latest time until which any quota is full. A rule declares its quota full for a limited
+   * time, which only a later update of the rules extends.
    */
   private long latestFullMillis;
 

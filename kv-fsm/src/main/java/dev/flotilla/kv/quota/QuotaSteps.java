@@ -154,6 +154,7 @@ public final class QuotaSteps {
         next++) {
       byte[] key = KeyCodec.dataKey(names.get(next));
       DataRecord record = Objects.requireNonNull(records.data(key));
+      // Count the key as if it had just been created, with no previous record.
       ledger.count(quota, counter, key, null, record);
       bytes += record.valueBytes();
     }
@@ -263,6 +264,8 @@ public final class QuotaSteps {
         if (counter.measure == quota.enforcedCounter().measure) {
           usage.setBytes(counts.bytes(quota)).setKeys(counts.keys(quota));
         }
+        // Unlike release 0.5's measure, the exact one includes the entries of streams with consumer
+        // groups. The volatile one covers only keys with a TTL.
         if (counter.isComplete() && counter.measure == QuotaMeasure.QUOTA_MEASURE_EXACT) {
           usage.setExactBytes(counts.bytes(quota));
         }

@@ -57,7 +57,10 @@ final class SlotCounts {
     }
   }
 
-  /** Visits the counts in these slots. The visitor must not read records. */
+  /**
+   * Visits the counts in these slots, with one scan per run of adjacent slots. {@code scanSeries}
+   * lets the scans share one storage iterator. The visitor must not read records.
+   */
   void forEach(IntPredicate slots, Visitor visitor) {
     state
         .stagedWrites()

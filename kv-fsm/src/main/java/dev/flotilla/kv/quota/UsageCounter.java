@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Counts the bytes and keys under one storage quota in one group. The measure selects what is
- * counted: release 0.5's legacy sizes, exact sizes, or exact sizes of volatile keys (keys with a
- * TTL). A new counter scans the existing keys in order, and meanwhile tracks only writes to keys
- * that the scan has passed.
+ * counted: exact sizes, exact sizes of volatile keys (keys with a TTL), or release 0.5's legacy
+ * sizes, which omit the entries of Redis streams that have consumer groups. A new counter scans the
+ * existing keys in order, and meanwhile tracks only writes to keys that the scan has passed.
  */
 final class UsageCounter {
   final QuotaMeasure measure;

@@ -9,8 +9,9 @@ import dev.flotilla.kv.state.RecordWriter;
  *
  * @param ballot the highest ballot (the number that orders attempts by age) that has been aborted.
  *     An attempt that holds locks needs a higher ballot to commit
- * @param restoreRevision if the slot was restored from a backup, the highest slot revision whose
- *     locks were taken before the restore, and therefore no longer exist
+ * @param restoreRevision if the slot was restored from a backup, the slot's revision at the
+ *     restore. Locks taken at or below this revision no longer exist, so a commit that relies on
+ *     one is rejected
  */
 public record FenceRecord(long ballot, long restoreRevision) implements RecordValue {
   /** The fence of a slot that has no stored fence record. */

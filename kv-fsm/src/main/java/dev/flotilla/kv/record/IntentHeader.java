@@ -10,8 +10,8 @@ import dev.flotilla.kv.state.RecordWriter;
  * decision is the transaction's primary lock, and carries a renewable lease during which others
  * cannot abort the attempt.
  *
- * @param lockNumber the slot's revision when the header was created, which identifies the locks in
- *     the commit decision
+ * @param lockNumber the value of the slot's revision counter when the header was created, which
+ *     identifies the locks in the commit decision
  * @param startMillis the transaction's start time, which is its priority under wait-die
  * @param leaseUntilMillis the end of the primary lock's lease, or 0 for any other header
  * @param writtenAtMillis when the first intent received its pending write, or 0 if none has

@@ -73,8 +73,8 @@ public final class KeyCodec {
   public static final byte[] QUOTA_RULES = RecordKeys.group(0x05);
 
   // The following constants are key prefixes of the storage quotas: their statistics and scan
-  // positions, and their per-slot usage by release 0.5's sizes, by exact sizes, and for keys with a
-  // TTL.
+  // positions, and three per-slot byte counts: as in release 0.5 (which misses the entries of
+  // streams with consumer groups), exact, and for keys with a TTL.
   public static final byte[] QUOTA_PROGRESS = RecordKeys.group(0x06);
   public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
   public static final byte[] QUOTA_EXACT_COUNTS = RecordKeys.group(0x10);
@@ -119,6 +119,7 @@ public final class KeyCodec {
     return attemptKey(slot, RecordKind.LOCKS, attempt);
   }
 
+  /** Returns the key of the record that summarizes an attempt's intents in a slot. */
   public static byte[] intentHeader(int slot, Attempt attempt) {
     return attemptKey(slot, RecordKind.INTENT_HEADER, attempt);
   }
@@ -130,6 +131,10 @@ public final class KeyCodec {
     return key;
   }
 
+  /**
+   * Returns the exclusive upper bound of an attempt's intents, by incrementing the last field of
+   * its id.
+   */
   static byte[] afterIntents(int slot, Attempt attempt) {
     return attemptKey(
         slot,

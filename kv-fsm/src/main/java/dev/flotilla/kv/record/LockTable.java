@@ -172,6 +172,7 @@ public final class LockTable {
   }
 
   private void updateLockedSlot(int slot) {
+    // The key of a slot's revision counter sorts before the slot's other records.
     byte[] first = locks.ceilingKey(KeyCodec.slotRevisionKey(slot));
     lockedSlots.set(slot, first != null && KeyCodec.slotOf(first) == slot);
   }

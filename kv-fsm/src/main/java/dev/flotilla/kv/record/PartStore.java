@@ -66,9 +66,8 @@ public final class PartStore {
   }
 
   /**
-   * Returns up to {@code limit} parts, starting at the number {@code from}. Their total size is
-   * limited to what a transaction that spans several log entries may put into one, except that the
-   * first part is always returned.
+   * Returns up to {@code limit} parts, starting at the number {@code from}. Their total size is at
+   * most 1 MiB, except that the first part is always returned.
    */
   public List<StoredPart> scan(int slot, PartsId id, long from, int limit) {
     List<StoredPart> found = new ArrayList<>();

@@ -62,8 +62,9 @@ import dev.flotilla.kv.state.StateDigest;
  * <p>The <i>number</i> of a lock is the slot's revision when the lock was taken. A <i>deferred
  * expiry</i> is an entry of the expiry index that is withheld until a slot migration ends, and the
  * <i>epoch</i> is the version of the slot table. A <i>quota</i> limits the storage under a key
- * prefix, and a <i>measure</i> selects one of its three usage counts. The classes that encode the
- * records document the remaining fields.
+ * prefix, and a <i>measure</i> selects one of its three usage counts. <i>Exact sizes</i> include
+ * the Redis stream entries that release 0.5 did not count. The classes that encode the records
+ * document the remaining fields.
  *
  * <p><b>Encoding.</b> Numbers in keys are big-endian, so that keys sort numerically. Numbers in
  * values are varints (7 bits per byte, low bits first) unless a width is given. Times are

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * Reads, replaces and expires the records of a group's slots, and keeps the counters and indexes
  * consistent with them. Besides user keys, the records include parts (sub-records of a key, such as
  * the pages of a collection), client sessions, transaction locks, and intents (the per-key locks of
- * large transactions).
+ * transactions that span many log entries).
  */
 public final class RecordStore {
   /** A listener for every change that can affect the result of reading a user key. */

@@ -95,7 +95,8 @@ public abstract class ReplicatedState {
 
   /**
    * Reads a client's session record (its recent responses, which deduplicate retries), or returns
-   * null if there is none. Must be called before a session is created.
+   * null if there is none. Must be called before a session is created, so that a subclass can add
+   * the key to its Bloom filter of sessions.
    */
   protected byte @Nullable [] session(byte[] key) {
     return get(key);

@@ -105,6 +105,7 @@ public final class SessionTable {
 
   private static @Nullable Answer findPrevious(NumberedCommand command, CachedSession found) {
     long seq = command.seq();
+    // The responses below the session's floor have been acknowledged or dropped.
     if (seq < command.ackedBelow() || found.session.isBelowFloor(seq)) {
       return new Expired();
     }

@@ -65,7 +65,10 @@ public final class WriteBatch implements KvEngine.KvWrites {
     }
   }
 
-  /** Stages a record whose key is known to be absent. */
+  /**
+   * Stages a record whose key is known to be absent. Its size counts towards {@link #newBytes},
+   * which tells the engine how much of the batch creates no garbage.
+   */
   public void putNew(byte[] key, byte[] value) {
     put(key, value);
     newBytes += key.length + value.length;
@@ -129,8 +132,8 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   /**
-   * Runs a series of scans, which are cheaper if each begins after the previous one. See {@link
-   * KvEngine#scanSeries}.
+   * Runs a task that makes several scans and no writes. The results are the same as for separate
+   * scans, but a scan is cheaper if its range follows that of the previous one.
    */
   public void scanSeries(Runnable scans) {
     engine.scanSeries(scans);

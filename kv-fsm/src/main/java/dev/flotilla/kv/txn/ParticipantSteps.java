@@ -20,7 +20,7 @@ import java.util.Map;
  * transaction, and stores its writes in locks. Prepare also releases the reservations ("claims" on
  * the wire) with which the transaction kept competitors from the keys that it had read. Resolve
  * releases the locks, and applies the writes if the commit decision lists their lock number, which
- * is the slot's revision at Prepare.
+ * is the value of the slot's revision counter at Prepare.
  */
 public final class ParticipantSteps {
   /** Bounds the memory of the lock table when keys are long. */
@@ -124,6 +124,7 @@ public final class ParticipantSteps {
   public void resolveKey(
       byte[] recordKey, LockRecord locks, LockRecord.Entry entry, boolean commits) {
     if (commits && !entry.writes() && !entry.note().isEmpty()) {
+      // The key is unchanged, so only publish the note.
       group.withNote(recordKey, entry.note(), () -> {});
     }
     if (commits && entry.writes()) {

@@ -139,7 +139,7 @@ public final class ReservationTable {
 
   /**
    * Returns whether the command is a batch's Prepare or Commit that writes a key reserved by an
-   * older batch. If such a step has no conflict, its batch is marked as committing.
+   * older batch. A Prepare or Commit without such a conflict marks its batch as committing.
    */
   public synchronized boolean checkConflict(Command step, long nowMillis) {
     expire(nowMillis);

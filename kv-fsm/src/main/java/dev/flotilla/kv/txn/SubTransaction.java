@@ -149,6 +149,7 @@ public final class SubTransaction {
       if (record.parts() == null && !edits.isEmpty()) {
         record = record.withParts(new PartsId(record.changeRevision(), ordinal));
       }
+      // Only an expiry change notifies no watchers. Such a change rewrites the stored value.
       if (!next.notifiesWatchers()) {
         rewrittenBytes += record.valueBytes();
       }
@@ -291,8 +292,9 @@ public final class SubTransaction {
   }
 
   /**
-   * Returns the rejection by a full storage quota, or null. Growth that can only be checked for the
-   * whole transaction is attached to the results, for the commit step.
+   * Returns the rejection by a full storage quota, or null. If the client's session keeps the
+   * results, and the cluster's format version allows it, the added bytes are instead attached to
+   * the results, so that the commit step can check their sum over all groups.
    */
   private @Nullable CommandResult checkQuotas(CommandResult.Builder results) {
     SubTransactionGrowth growth = new SubTransactionGrowth(keep == Keep.KEEP_RESULTS);
@@ -422,6 +424,7 @@ public final class SubTransaction {
         store(group, records, key.recordKey, before, key.write, key.note);
         slots.add(key.slot);
       } else if (!key.note.isEmpty()) {
+        // The key is unchanged, but its watchers still receive the note.
         group.withNote(key.recordKey, key.note, () -> {});
       }
     }

@@ -18,10 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sums the bytes that a subtransaction (a transaction's operations in one group) adds under storage
- * quotas that are full. From feature level 7 (the cluster-wide format version) on, if the
- * transaction's results are kept in the client's session, each subtransaction only reports its
- * growth, and {@link TxnQuotaCheck} checks the total. Any other subtransaction is checked in
- * isolation.
+ * quotas that are full.
+ *
+ * <p>A transaction stores either all its operations' results or only its outcome, for answering
+ * retries. In the first case ({@code keepsResults}), from feature level 7 (the cluster-wide format
+ * version) on, each subtransaction only reports its growth in those results, and {@link
+ * TxnQuotaCheck} checks the total. Any other subtransaction is checked in isolation.
  */
 final class SubTransactionGrowth {
   /** The growth under one quota, and the index of the operation whose result carries it. */

@@ -85,6 +85,8 @@ public final class TxnQueries {
         return result.setStatus(Status.STATUS_CLAIMED).build();
       }
     }
+    // The empty SlotLock says that this read has not waited for a lock before, so every pending
+    // write blocks it.
     CommandResult conflict =
         subTxn.checkLockConflicts(lock ->
             lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis)
@@ -94,6 +96,7 @@ public final class TxnQueries {
     }
     if (!snapshot.getStampsOnly()) {
       result.setEvaluated(subTxn.evaluate(snapshot.getLoose()));
+      // Marks the keys as recently used, for LRU eviction.
       subTxn.recordReads();
     }
     return snapshot.getLoose() ? result.build() : result.addAllStamps(subTxn.keyVersions()).build();

@@ -4,10 +4,11 @@
  * first key, called "anchor" on the wire. Unlike in the textbook protocol, the primary's group
  * skips the prepare phase.
  *
- * <p>The coordinator runs in a router, and may fail after any step. The <i>resolver</i>, a
- * background task of the nodes, then finishes the transaction. Each <i>attempt</i> of a transaction
- * has a new id, with a <i>ballot</i> that orders transactions by age. The client's <i>session</i>
- * stores the response in order to deduplicate retries.
+ * <p>The coordinator runs in the balancer or client that sends the transaction to the groups, and
+ * may fail after any step. The <i>resolver</i>, a background task of the nodes, then finishes the
+ * transaction. Each <i>attempt</i> of a transaction has a new id, with a <i>ballot</i> that orders
+ * transactions by age. The client's <i>session</i> stores the response in order to deduplicate
+ * retries.
  *
  * <h2>Steps</h2>
  *

@@ -12,7 +12,8 @@ import java.util.List;
 /**
  * Rejects a target (a backup storage location) that is nested in a directory that another command
  * may delete: a node's data directory, or a generation of another target. A generation is the
- * subdirectory that holds the backups of one history of a cluster.
+ * subdirectory with the backups that a cluster takes from its creation or a restore until the next
+ * restore.
  */
 final class TargetNesting {
   /** Opens a directory or S3 prefix, such as an ancestor of the target, for listing. */

@@ -29,7 +29,8 @@ import picocli.CommandLine.Spec;
 /**
  * The command-line options for accessing and decrypting a target (a backup storage location: a
  * local directory or an S3 prefix). The location itself is a parameter of the command that includes
- * these options.
+ * these options. A target has one subdirectory per generation (timeline of the cluster), and must
+ * not itself be inside a generation or a node's data directory.
  */
 public final class TargetOptions {
   public static final String TARGET_HELP = "A directory, or s3://BUCKET/PREFIX.";

@@ -48,6 +48,7 @@ public final class WorkDirectory implements AutoCloseable {
   public WorkDirectory(@Nullable Path parent, RocksDbResources.Options memory) throws IOException {
     Path base = parent == null ? Path.of(System.getProperty("java.io.tmpdir")) : parent;
     if (!Files.isDirectory(base)) {
+      // Rejects a path that starts with a ~ or $ that no shell has expanded.
       TargetSyntax.checkExpanded(base.toString());
     }
     PrivateFiles.createDirectories(base);

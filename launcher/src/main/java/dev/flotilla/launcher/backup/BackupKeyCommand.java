@@ -9,7 +9,10 @@ import java.nio.file.Path;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Parameters;
 
-/** Implements {@code flotilla backup key}, which creates and rotates the backup encryption key. */
+/**
+ * Implements {@code flotilla backup key}, which creates and rotates the backup encryption key.
+ * Encryption is implemented by a plugin.
+ */
 @Command(
     name = "key",
     synopsisSubcommandLabel = "COMMAND",

@@ -43,7 +43,8 @@ import picocli.CommandLine.Parameters;
  * Implements {@code flotilla backup run}, the service for point-in-time recovery. The service, also
  * called the backup agent, takes periodic backups, archives the Raft logs to a target (a backup
  * storage location) through a local spool directory, and prunes old backups. Each restorable point
- * is a cut: a consistent set of log positions, one per group.
+ * is a cut: a consistent set of log positions, one per group. A {@link WriterSession} holds the
+ * exclusive lease for writing to the target.
  */
 @Command(
     name = "run",
@@ -156,6 +157,7 @@ final class BackupRunCommand implements Callable<Integer> {
       throw CommandFailure.usage("--cut-every: expected a duration from 100ms to 30s.", "");
     }
     return new ServiceSettings(
+        // With read-back, a backup verifies the objects that it reuses from earlier backups.
         backupInterval, retention, cutInterval, pruneInterval, spoolLimit, writeOptions.readBack());
   }
 

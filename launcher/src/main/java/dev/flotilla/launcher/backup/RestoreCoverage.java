@@ -22,6 +22,7 @@ record RestoreCoverage(Generation generation, List<RestorableRange> ranges, List
   record Gap(long afterMillis, long beforeMillis, String reason) {}
 
   static RestoreCoverage of(ObjectStore store, Generation generation) throws ArchiveException {
+    // intact() omits the backups and log segments that are known to be damaged.
     List<RestorableRange> ranges = new CutTimes(store, generation.intact()).ranges();
     CutTimes times = new CutTimes(store, generation);
     List<RestorableRange> lost = new ArrayList<>();

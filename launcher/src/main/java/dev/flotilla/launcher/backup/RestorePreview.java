@@ -17,8 +17,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A preview of what a restore without a requested time (the option {@code --to}) would select: the
- * cut (a consistent point across all groups' logs) and its generation (one history of the cluster).
- * The preview uses the same selection code as the restore.
+ * cut (a consistent point across all groups' logs) and its generation (one history of the cluster;
+ * each restore starts a new one). The preview uses the same selection code as the restore.
  *
  * @param text the preview for human readers
  * @param document the preview for JSON output

@@ -107,6 +107,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
     return service().watchesExpiry();
   }
 
+  /** Returns false: writes that are sent together are not combined into one log entry. */
   @Override
   public boolean batchesWrites() {
     return false;

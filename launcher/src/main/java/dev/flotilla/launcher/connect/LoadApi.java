@@ -40,8 +40,8 @@ public record LoadApi(HttpApi http) {
   }
 
   /**
-   * Parses a response. A 404 is reported as an unsupported request, because only balancers of
-   * earlier releases return it.
+   * Parses a response. Only balancers of earlier releases return a 404, which {@code orFail}
+   * reports as an unsupported request when it is given no key.
    */
   private static <T> T read(HttpApi.Response response, Class<T> type) {
     return TopologyApi.read(response.status() == 404 ? response.orFail("") : response, type);

@@ -32,7 +32,8 @@ public interface ExpiryCommands {
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
     // The conditional GET avoids transferring the value. HEAD would do so too, but would also drop
-    // the body of an error.
+    // the body of an error. A Redis collection causes a wrong-type error, which still reports the
+    // expiry.
     HttpApi.Response response =
         options
             .client()

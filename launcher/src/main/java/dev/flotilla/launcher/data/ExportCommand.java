@@ -136,6 +136,8 @@ public final class ExportCommand implements Callable<Integer> {
   private void printSummary(long keys) {
     terminal.printErr("%,d keys exported".formatted(keys));
     if (keys == 0) {
+      // Point out likely mistakes: a wildcard in the prefix, or a Redis key name without its
+      // database's prefix.
       PatternHint.print(prefix, terminal, options);
       if (isRdb() && DatabaseHint.lacksRedisPrefix(prefix)) {
         terminal.printErr("note: " + DatabaseHint.TEXT);

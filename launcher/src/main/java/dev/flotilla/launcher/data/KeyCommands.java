@@ -227,6 +227,7 @@ public interface KeyCommands {
     Map<String, String> condition = preconditionHeaders(false, revision);
     Response response =
         options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY);
+    // The hint is present if the key looks like a wildcard pattern.
     Optional<String> hint = PatternHint.of(key);
     if (response.isAbsent() && hint.isPresent()) {
       throw CommandFailure.notFound(

@@ -76,6 +76,7 @@ public final class Guard {
       return mustKill ? "expired" : "ended " + SIGTERM_EXIT_CODE;
     }
     ProcessBuilder builder = new ProcessBuilder(command).inheritIO();
+    // Undo the start script's changes to the user's environment variables.
     CallerEnvironment.restore(builder.environment());
     Process process;
     try {

@@ -84,6 +84,10 @@ public final class BalancerCommand implements Callable<Integer> {
     this.terminal = terminal;
   }
 
+  /**
+   * Runs the balancer. If {@code flotilla up} is running this cluster, its setting overrides apply
+   * too.
+   */
   @Override
   public Integer call() throws IOException, InterruptedException {
     ConfiguredBalancers.Selection selection =

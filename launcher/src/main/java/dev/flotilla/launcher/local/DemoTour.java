@@ -234,6 +234,7 @@ final class DemoTour {
 
   private void printStatus() {
     terminal.line();
+    // With an empty roster of registered balancers, only the configured ones are shown.
     ClusterView view =
         fetchView().withBalancers(KnownBalancers.merge(BalancerRoster.EMPTY, true, config));
     terminal.line(new ClusterTable(config, view, false).text(terminal, ""));

@@ -113,6 +113,7 @@ public final class LogsCommand implements Callable<Integer> {
     String selector =
         name == null ? LogSession.LOG_SUFFIX : name.equals(AUDIT) ? LogSession.AUDIT_SUFFIX : name;
     Predicate<String> matches = line -> line.contains(grep);
+    // The balancer and every node each log a mass deletion, so the duplicates are filtered out.
     try (LogSession session =
         new LogSession(directory, selector, matches.and(new DuplicateDeletionFilter()))) {
       if (session.isEmpty()) {

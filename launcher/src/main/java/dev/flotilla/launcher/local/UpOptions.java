@@ -232,8 +232,8 @@ public final class UpOptions {
   }
 
   /**
-   * Validates {@code --restore} and its backup, and returns null if the option is absent; see
-   * {@link LocalRestore#check}.
+   * Validates {@code --restore} and its backup, and returns null if the option is absent. With
+   * {@code --fresh}, the size limits come from a preview of the new cluster's configuration.
    */
   DataDirectory.@Nullable RestoreSpec checkRestore(DataDirectory directory)
       throws IOException, InterruptedException {

@@ -141,6 +141,7 @@ public final class EtcdImport {
 
   private static EtcdCopy.Pass copyAll(EtcdCopy copy, Terminal textTerminal)
       throws CopyException, InterruptedException {
+    // Copies the keys that changed after revision 0, that is, all keys.
     EtcdCopy.Pass pass = copy.synchronise(0);
     textTerminal.line(
         "%,d keys copied, as of revision %d; %,d with a lease left out%s"

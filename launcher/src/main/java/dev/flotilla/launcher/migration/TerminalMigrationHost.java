@@ -20,7 +20,10 @@ record TerminalMigrationHost(Terminal terminal, boolean json, Supplier<StopSigna
     implements MigrationHost {
   private static final Duration REDRAW_INTERVAL = Duration.ofMillis(200);
 
-  /** Runs the migration and returns the exit code. */
+  /**
+   * Runs the migration and returns the exit code, which indicates success only if source and target
+   * end up equal.
+   */
   int run(RedisMigration migration) throws InterruptedException {
     MigrationReport report = migration.run();
     if (json) {

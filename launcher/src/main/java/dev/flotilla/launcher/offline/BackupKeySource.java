@@ -172,6 +172,7 @@ public final class BackupKeySource implements KeySource {
     }
   }
 
+  /** Answers a read of the key from the backup, as the cluster would. */
   private KvAnswer executeRead(BackupKeys.Key key, KvRequest request) {
     DataRecord root = key.record();
     return LocalReads.response(

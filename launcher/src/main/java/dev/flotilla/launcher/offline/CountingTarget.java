@@ -6,8 +6,8 @@ import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 
 /**
- * A copy destination that reads and counts all keys but writes nothing, for dry runs and for
- * validating a source.
+ * A copy destination that reads and counts all keys and Redis function libraries but writes
+ * nothing, for dry runs and for validating a source.
  */
 public record CountingTarget(CopyReport report) implements KeyTarget {
   @Override

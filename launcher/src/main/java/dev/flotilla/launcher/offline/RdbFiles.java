@@ -50,8 +50,8 @@ public record RdbFiles(List<Path> paths) {
       return List.of();
     }
     try (Stream<Path> listing = Files.list(path)) {
-      // A backup location is recognised by its generation directories, one per history of a
-      // cluster.
+      // A backup location is recognised by its generation directories. Each restore of a cluster
+      // starts a new generation of backups.
       List<Path> entries = listing.sorted().toList();
       return entries.stream()
               .map(RdbFiles::name)

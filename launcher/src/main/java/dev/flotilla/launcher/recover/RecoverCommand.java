@@ -39,10 +39,10 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /**
- * Implements {@code flotilla recover}, which bootstraps ("founds") a group again after it has
- * permanently lost its quorum, possibly losing writes. The data comes from the newest surviving
- * replica, or from a generation (one history of the cluster) in a backup archive. The group named
- * "meta" is the metadata group, which stores the cluster's topology and users.
+ * Implements {@code flotilla recover}, which bootstraps a group again after it has permanently lost
+ * its quorum, possibly losing writes. The data comes from the newest surviving replica, or from a
+ * generation (a timeline of backups; each restore starts a new one) in a backup archive. The group
+ * named "meta" is the metadata group, which stores the cluster's topology and users.
  */
 @Command(
     name = "recover",

@@ -152,6 +152,7 @@ final class RollingRestart {
 
   private void restart(Node node, Restarter restarter, Duration warmUp)
       throws InterruptedException {
+    // Wait until the nodes that stop together with this one can also stop safely.
     steps.awaitColocated(node, colocatedNodes(cluster.view(), node, restarter));
     Restart restart = steps.begin(node, PERMIT_TTL);
     long startNanos = poller.nanoTime();
@@ -161,9 +162,9 @@ final class RollingRestart {
       restarter.restart(node, renewal);
       steps.awaitCaughtUp(node, restart, renewal);
     } catch (CommandFailure e) {
-      // Releasing the permit is safe, because the safety checks in RestartRule prevent other nodes
-      // from stopping while their quorum depends on this one. One attempt is enough, because the
-      // permit expires.
+      // Releasing the permit is safe, because RestartRule prevents other nodes from stopping while
+      // their quorum depends on this one. A failure of the metadata group, which stores the permit,
+      // is ignored, because the permit expires.
       var _ =
           RestartSteps.catchMetaFailure(() -> {
             cluster.permit().release(restart);

@@ -145,8 +145,7 @@ public final class RestoreCommand implements Callable<Integer> {
 
   /**
    * A file by which {@code flotilla up} marks its restore as unfinished. The file is deleted before
-   * the last step, while a repeated run can still recognise the cluster as the result of this
-   * restore.
+   * the nodes discard their seeds, because a repeated restore is rejected after that.
    */
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;
@@ -216,8 +215,8 @@ public final class RestoreCommand implements Callable<Integer> {
     try (WorkDirectory work = new WorkDirectory(workDirectory);
         RestoreSource source =
             restoreOptions.open(locations, new ScratchFiles(work.path()), terminal)) {
-      // Derive the new cluster's metadata from the cluster file. For a backup ("existing data"),
-      // the value size limit is raised only if the file sets it explicitly.
+      // Derive the new cluster's metadata from the cluster file. A backup ("existing data") gets
+      // the value size limit of older releases, unless the file explicitly sets a higher one.
       ClusterState initialState =
           (source instanceof RdbRestoreSource
                   ? FileLayout.initialState(config)

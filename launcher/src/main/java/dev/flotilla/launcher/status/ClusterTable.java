@@ -68,8 +68,8 @@ public final class ClusterTable {
   }
 
   /**
-   * Formats a replica's state. {@code REPLACED} means that the replica has lost its data, and so is
-   * not the one that its group has registered.
+   * Formats a replica's state. {@code REPLACED} means that the node has lost its data, and the
+   * group has not yet admitted its new replica.
    */
   public static Cell role(Terminal terminal, State state) {
     String text = state.name().toLowerCase(Locale.ROOT);

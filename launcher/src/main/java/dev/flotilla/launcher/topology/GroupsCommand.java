@@ -22,7 +22,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla groups}, which lists, adds, removes and reweights Raft groups, and
- * follows the resulting slot migrations.
+ * follows the resulting slot migrations. {@link ChangeDisplay#show} waits until its first predicate
+ * holds, and checks with the second that no other command has reversed the change.
  */
 @Command(
     name = "groups",

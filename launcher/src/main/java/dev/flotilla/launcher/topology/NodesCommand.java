@@ -21,7 +21,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla nodes}, which lists the nodes with their health, and pauses, resumes
- * or removes a node.
+ * or removes a node. {@link ChangeDisplay#show} waits until its first predicate holds, and then
+ * checks with the second that no other command has reversed the change.
  */
 @Command(
     name = "nodes",

@@ -237,8 +237,7 @@ public final class Permit implements AutoCloseable {
   /**
    * Sends a request. A write without a custom timeout or an identity (a client id and sequence
    * number for deduplication) may share a Raft command with other callers' writes. The operation's
-   * latency timer is passed as the retry policy, through which the router reports waits and
-   * retries.
+   * latency timer is passed as the retry policy, so that it is notified of waits and retries.
    */
   private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
     return request instanceof KvRequest.Write write

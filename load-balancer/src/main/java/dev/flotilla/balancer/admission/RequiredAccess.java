@@ -122,8 +122,8 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
   }
 
   /**
-   * Returns the access that a request on sharded keys requires. A write probe is a health check
-   * that commits an entry without changing any key.
+   * Returns the access that a request on sharded keys (those mapped to slots, unlike etcd's)
+   * requires. A write probe is a health check that commits an entry without changing any key.
    */
   static RequiredAccess of(KvRequest request) {
     Privilege privilege =

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks an HTTP or etcd operation while it runs, and reports it to the load statistics and the
- * slow log when it ends. An instance is used by one thread at a time.
+ * slow log when it ends. The request's {@link Permit}, from admission control, identifies the
+ * caller. An instance is used by one thread at a time.
  */
 public final class TrackedOperation implements OperationRecord {
   private final Permit permit;
@@ -139,7 +140,10 @@ public final class TrackedOperation implements OperationRecord {
     return this;
   }
 
-  /** Returns options that make the router report its waits to this operation's latency timer. */
+  /**
+   * Returns options with which the time spent waiting for the Raft groups is added to this
+   * operation's latency timer.
+   */
   public CallOptions withTimer(CallOptions options) {
     return new CallOptions(options.timeoutNanos(), options.identity(), timer);
   }
@@ -192,8 +196,8 @@ public final class TrackedOperation implements OperationRecord {
   }
 
   /**
-   * Returns the payload size of a response. The size includes a large value that the response omits
-   * and that a batch fetches afterwards.
+   * Returns the payload size of a response. A value that was too large for the response counts too,
+   * because the HTTP batch API fetches it with a second read.
    */
   private long bytesOf(KvAnswer answer) {
     return switch (answer) {

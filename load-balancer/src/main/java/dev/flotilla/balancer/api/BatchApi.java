@@ -25,15 +25,16 @@ import java.util.concurrent.CompletableFuture;
  * Serves {@code POST /v1/kv:batch}, which takes up to 1,000 independent operations. The operations
  * run concurrently in no particular order, and each has its own status. With {@code X-Client-Id},
  * they are deduplicated by consecutive sequence numbers that start at {@code X-Request-Seq}.
- * Without that header, the router combines writes that start together into shared Raft commands.
- * Each running operation holds a child of the batch's admission permit.
+ * Without that header, writes that start together are combined into shared Raft commands. The
+ * batch's {@link Permit} from admission control runs operations on the caller's behalf, and each
+ * running operation holds a child permit.
  *
  * <p>Results are streamed, so a batch needs memory for only a few of its values, and a caller that
  * reads slowly delays its own operations. If the caller disconnects, operations that have not
  * started are skipped.
  */
 final class BatchApi {
-  /** The maximum number of running operations. Writes that the router combines may exceed it. */
+  /** The maximum number of running operations. Combined writes may exceed it. */
   private static final int MAX_RUNNING = 128;
 
   /** The initial limit on concurrent reads, which applies until value sizes are known. */
@@ -118,6 +119,8 @@ final class BatchApi {
       boolean fits =
           (combines && operation.combinable())
               || count < (operation instanceof KvRequest.Read ? maxReads : MAX_RUNNING);
+      // The batch's own admission covers one operation. Each further one counts against the
+      // in-flight limit, and may be refused.
       Permit permit =
           count == 0 ? batch.sequentialChild() : fits ? batch.tryConcurrentChild() : null;
       if (permit == null) {

@@ -66,7 +66,8 @@ final class ConditionalWrite {
     long remainingNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
     KvRequest.Write write = command.apply(precondition);
     CallOptions next = options(number, remainingNanos);
-    // executeAgain() does not count the write in the statistics a second time.
+    // The permit from admission control runs operations on the caller's behalf. executeAgain() does
+    // not count the write in the statistics a second time.
     return (number == 0
             ? request.permit().execute(write, next)
             : request.permit().executeAgain(write, next))

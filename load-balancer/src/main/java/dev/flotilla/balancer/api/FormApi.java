@@ -81,6 +81,7 @@ final class FormApi {
               new JsonBytes(value.size() + 64).raw(FOUND).escaped(value).raw(END).toBuffer();
           default -> throw calls.unexpected(answer);
         };
+    // The metadata is the answering group, its term and the key's revision.
     return WebResponse.json(200, body).meta(calls.responseMeta(answer));
   }
 

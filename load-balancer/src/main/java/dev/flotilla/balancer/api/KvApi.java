@@ -106,7 +106,8 @@ final class KvApi {
   }
 
   /**
-   * Writes under the request's conditions.
+   * Writes under the request's conditions, with a compare-and-set loop if no single command can
+   * express them.
    *
    * @param creates whether the command may create its key
    */
@@ -131,6 +132,7 @@ final class KvApi {
       WebRequest request, KvRequest.Write operation, CompletableFuture<KvAnswer> pendingAnswer) {
     CompletableFuture<WebResponse> response =
         pendingAnswer.thenApply(answer -> writeResponse(operation, answer));
+    // A write that specifies a TTL also reports how much of the key's TTL remains afterwards.
     return RemainingTtl.ttlMillis(operation.message()) == 0
         ? response
         : response.thenCombine(

@@ -40,6 +40,7 @@ public record CacheLoop(EventLoop loop, RollCalls cache) {
       }
     }
 
+    /** Returns the process-wide registry to which periodic tasks report their failures. */
     @Override
     public Tasks tasks() {
       return Tasks.PROCESS;

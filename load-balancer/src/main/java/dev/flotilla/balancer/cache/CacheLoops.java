@@ -43,9 +43,10 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
   }
 
   /**
-   * Creates the caches.
+   * Creates the caches, which are {@link RollCalls} instances.
    *
    * @param count the number of the network's loops to use, either 1 or all of them
+   * @param router sends requests to the groups' leaders
    * @param shared the router's connections, which are reused if the network has only one loop
    * @param maxBytes the capacity of all caches together
    */

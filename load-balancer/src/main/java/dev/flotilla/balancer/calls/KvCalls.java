@@ -126,8 +126,8 @@ public final class KvCalls {
   }
 
   /**
-   * Waits on the request's virtual thread. No timeout is needed, because the router answers every
-   * request by its deadline.
+   * Waits on the request's virtual thread. No timeout is needed, because every operation completes
+   * by its deadline.
    *
    * @throws HttpProblem when the server shuts down first; the outcome is then unknown
    */

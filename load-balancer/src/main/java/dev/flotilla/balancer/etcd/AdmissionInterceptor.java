@@ -138,6 +138,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         token != null
             ? admission.access().identify(rules, token)
             : Optional.ofNullable(CertificateCheck.principal(session));
+    // Registers the caller for its quota, until disconnect().
     Caller caller = admission.connect(address, principal.orElse(null));
     boolean unknownToken = token != null && principal.isEmpty();
     StatusRuntimeException denial = accessError(caller, unknownToken, method);

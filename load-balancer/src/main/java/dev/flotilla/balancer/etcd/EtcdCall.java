@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  * The context of an etcd call in progress.
  *
  * @param permit the client's permissions and memory quota
- * @param deadline the client's deadline, or null to use the router's default timeout
+ * @param deadline the client's deadline, or null to use the default request timeout
  * @param needsLeader whether the call fails instead of waiting while there is no leader
  * @param operation collects the call's latency breakdown, or null if the call is not recorded in
  *     the load statistics

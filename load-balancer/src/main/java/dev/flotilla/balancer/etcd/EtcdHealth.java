@@ -6,7 +6,10 @@ import dev.flotilla.proto.health.v1.HealthCheckResponse.ServingStatus;
 import dev.flotilla.proto.health.v1.HealthGrpc;
 import io.grpc.Status;
 
-/** The gRPC health service. Always reports the server as SERVING. */
+/**
+ * The gRPC health service. Always reports the server as SERVING, locally and without querying any
+ * node.
+ */
 final class EtcdHealth {
   private EtcdHealth() {}
 

@@ -24,7 +24,10 @@ import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
 
-/** etcd's Lock and Election services. An election is a lock whose key holds the leader's value. */
+/**
+ * etcd's Lock and Election services. An election is a lock whose key holds the leader's value. A
+ * {@link LockWaiter} starts waiting when it is constructed, and responds to its client itself.
+ */
 final class EtcdLocks {
   private static final String NOT_LEADER = "election: not leader";
 

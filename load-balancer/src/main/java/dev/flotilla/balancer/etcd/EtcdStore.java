@@ -27,8 +27,9 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   static final int MAX_REQUEST_BYTES = 3 << 19;
 
   /**
-   * The query for a group's revision, size and hash. The flag declares that the caller handles slot
-   * migrations (moves), which a group with sharded keys may require.
+   * The query for a group's revision, size and hash, which is also sent to groups with sharded
+   * keys. Once such a group has moved slots, it rejects queries without {@code followsMoves} as
+   * coming from an outdated client.
    */
   private static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();

@@ -17,10 +17,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves etcd's {@code Election.Observe} call, which streams the current leader and then every
- * change of the leader or its value. The observer watches the leader's key through the feed, the
- * shared reader of the store's change events. When that key is deleted, the observer reads the
- * leader at the revision of the deletion, so no leader is skipped. State is confined to the event
- * loop.
+ * change of the leader or its value. An election is stored as a lock, whose holder is the leader.
+ * The observer watches the leader's key through the feed, the shared reader of the store's change
+ * events. When that key is deleted, the observer reads the leader at the revision of the deletion,
+ * so no leader is skipped. State is confined to the event loop.
  */
 final class LeaderObserver extends OpenCall<LeaderResponse> {
   private final ByteString name;

@@ -87,6 +87,7 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   private Contender contender() {
     ByteString key = LockKeys.key(name, lease);
+    // A key that is known to have acquired the lock already need not be written again.
     return new Contender(name, value, lease, created -> queues.wasGranted(key, created));
   }
 

@@ -80,7 +80,8 @@ final class MethodTable {
 
   /**
    * Registers a method that waits for a lock. Works like {@link #addObserverBased}, and also counts
-   * each call in the load statistics.
+   * each call in the load statistics. The call's permit, from admission control, identifies the
+   * caller.
    */
   <Q, A> void addLockMethod(
       MethodDescriptor<Q, A> method, BiConsumer<Q, StreamObserver<A>> handler) {
@@ -104,6 +105,10 @@ final class MethodTable {
         .addMethod(method, handler);
   }
 
+  /**
+   * Builds the services, with an interceptor that exposes each call's connection attributes to its
+   * handler.
+   */
   List<ServerServiceDefinition> definitions() {
     return services.values().stream()
         .map(service -> ServerInterceptors.intercept(service.build(), new CallAttributes()))

@@ -114,8 +114,8 @@ final class RangeCall {
     }
     Optional<RangeRequest> more = pages.add(answer.result().getRange());
     long maxBytes = Math.max(MIN_RESPONSE_LIMIT_BYTES, memory.maxBytes() / memoryFactor);
-    // Near the size limit, truncate() ends the response early if the client can continue after its
-    // last key.
+    // Near the size limit, truncate() ends the response early if the request has a limit and is in
+    // key order, because such a client continues after the last key.
     if (pages.bytes() + PAGE_BYTES > maxBytes && !pages.truncate() && pages.bytes() > maxBytes) {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(

@@ -22,8 +22,8 @@ record SpaceReclaimer(EtcdStore store, HostCluster cluster, Timer timer) {
   private static final int MAX_POLLS = 12_000;
 
   /**
-   * The command that makes a group reclaim disk space. The flag is carried by a tick, an entry that
-   * otherwise only advances the group's clock.
+   * The command that makes a group reclaim disk space. The flag is carried by a tick, a log entry
+   * that otherwise only gives the state machine the current time.
    */
   private static final Command RECLAIM =
       Command.newBuilder().setTick(Tick.newBuilder().setReclaimSpace(true)).build();

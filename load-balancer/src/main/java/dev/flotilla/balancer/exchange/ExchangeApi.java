@@ -56,6 +56,7 @@ public final class ExchangeApi {
       throw HttpProblem.refused(
           415, "UNSUPPORTED_MEDIA_TYPE", "an exchange is " + CallFormat.CONTENT_TYPE);
     }
+    // Rejects the headers If-Match and If-None-Match.
     request.requireUnconditional();
     Body body = parse(request.body());
     String cluster = service.layout().clusterId();

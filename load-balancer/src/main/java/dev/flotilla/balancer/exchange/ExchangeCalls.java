@@ -25,7 +25,8 @@ import java.util.function.Function;
 /**
  * Executes the individual calls of an exchange (a batch of protobuf calls that the Java client
  * sends in one HTTP request). Calls on etcd-style ordered keyspaces are delegated to {@link
- * ExchangeKeyspaces}.
+ * ExchangeKeyspaces}. The request's {@link Permit} from admission control authorizes and runs each
+ * operation.
  */
 record ExchangeCalls(
     KvService service, MergingScan scanner, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
@@ -39,9 +40,8 @@ record ExchangeCalls(
   private static final long MAX_RESTORED_REVISION = 1L << 52;
 
   /**
-   * Caps a call's timeout. This bounds the waits that the router does not limit: for response
-   * memory from admission control, and for the groups' current log positions at which a watch
-   * starts.
+   * Caps a call's timeout. This bounds two waits that have no other limit: for response memory from
+   * admission control, and for the groups' current log positions at which a watch starts.
    */
   private static final long MAX_CALL_NANOS = TimeUnit.SECONDS.toNanos(30);
 

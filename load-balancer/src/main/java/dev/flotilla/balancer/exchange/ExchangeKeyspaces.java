@@ -38,6 +38,10 @@ import org.jspecify.annotations.Nullable;
  * etcd-style key sets that one group stores. Each command and query is rebuilt from only the fields
  * that a client may set. Methods throw {@link IllegalArgumentException} for a call that is not
  * allowed.
+ *
+ * <p>A call's {@link Permit} from admission control checks permissions and rate limits, and
+ * reserves memory. {@code withPageMemory} reserves enough for one page of results before it runs
+ * the call.
  */
 record ExchangeKeyspaces(KvService kvService, MvccService service) {
 

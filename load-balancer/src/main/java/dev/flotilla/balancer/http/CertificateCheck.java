@@ -11,7 +11,11 @@ import java.util.Set;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** Checks client certificates on a TLS port. Health probes need none. */
+/**
+ * Checks client certificates on a TLS port. Health probes need none. A certificate with the role
+ * {@code CLIENT} may access every key, whereas one with {@code USER} has the permissions of the
+ * user that it names.
+ */
 public final class CertificateCheck {
   private static final Set<String> PROBE_PATHS = Set.of("/livez", "/reachz", "/readyz", "/health");
   private static final Set<Role> CLIENT_ROLES = Set.of(Role.ADMIN, Role.CLIENT, Role.USER);

@@ -6,7 +6,8 @@ import java.util.concurrent.CompletableFuture;
 public interface WebApplication {
 
   /**
-   * Returns whether this application should handle the next request for the path.
+   * Returns whether this application currently handles the path. The result may change once the
+   * application has started, because the connection serves some of its paths until then.
    *
    * @param path the raw path, without the query
    */

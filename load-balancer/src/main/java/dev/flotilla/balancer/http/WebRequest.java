@@ -97,7 +97,10 @@ public final class WebRequest {
     return permit.caller();
   }
 
-  /** Returns the admission permit through which the handler executes operations. */
+  /**
+   * Returns the permit, which authorizes and executes the handler's operations, and tracks the
+   * memory reserved for this request.
+   */
   public Permit permit() {
     return permit;
   }

@@ -48,6 +48,7 @@ public record LeaseCheckingExecutor(
   private static CompletableFuture<Command> authorize(
       LeasePermissions permissions, Command command) {
     if (!command.hasRenewLeases() || permissions.mayUseAll()) {
+      // With "true", another user's lease is rejected even if the caller may access its keys.
       return permissions.check(command, true).thenApply(_ -> command);
     }
     // Another user's lease is replaced by id 0, which never exists, so it is reported as expired.

@@ -98,6 +98,7 @@ final class LoadCounter implements OperationListener {
     long received = operation.receivedBytes();
     long sent = operation.sentBytes();
     long nanos = Math.max(0, operation.nanos());
+    // The bytes that the operation's Lua scripts read, by key.
     Map<ByteString, Long> scriptReads = operation.scriptReads();
     String script = scriptReads.isEmpty() ? null : operation.script();
     Stripe stripe = Thread.currentThread().isVirtual() ? stripes[0] : threadStripe.get();

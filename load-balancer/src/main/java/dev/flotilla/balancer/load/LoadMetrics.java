@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 /**
  * Exports the Prometheus metrics of this balancer's own operations, by protocol and by group. The
  * values are up to one second old. The cause of a slow operation is the phase, such as queueing or
- * committing, in which it spent the most time.
+ * committing, in which it spent the most time. A hot slot got a large share of its group's requests
+ * in the last ten seconds.
  */
 public final class LoadMetrics {
   private static final String PREFIX = "flotilla_balancer_";

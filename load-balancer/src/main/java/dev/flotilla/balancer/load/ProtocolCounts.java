@@ -90,7 +90,10 @@ final class ProtocolCounts {
     return commands.values().stream().mapToLong(each -> each.nanos).sum();
   }
 
-  /** Adds the rows of the protocol and its commands, and the latencies. */
+  /**
+   * Adds the latencies, and a row for the protocol and for each command, to a load report. The
+   * counts are exact, so they are scaled by 1.
+   */
   void addTo(LoadTable table, CallerProtocol protocol) {
     commands.forEach((command, counts) -> {
       Sums sums = sumsOf(counts);

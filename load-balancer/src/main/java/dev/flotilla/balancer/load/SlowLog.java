@@ -95,7 +95,8 @@ final class SlowLog implements OperationListener {
       TimeSpent spent = operation.timeSpent();
       int cause = spent.longestPhase().ordinal();
       totals[cause].increment();
-      // A threshold of 0 requests every command, so pipelined commands are not deduplicated.
+      // A pipeline's commands that are slow for the same cause get one entry per second, unless a
+      // threshold of 0 requests every command.
       if (keptThisSecond.get(cause) < MAX_PER_CAUSE_AND_SECOND
           && (thresholdNanos == 0 || !deduplicator.isDuplicate(operation, spent.longestPhase()))) {
         keptThisSecond.incrementAndGet(cause);

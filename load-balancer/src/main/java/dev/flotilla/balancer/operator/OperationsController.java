@@ -52,7 +52,10 @@ public final class OperationsController {
 
   private record Commit(KvAnswer answer, long nanos) {}
 
-  /** Commits an entry in every group, concurrently, and reports how long each took. */
+  /**
+   * Commits an entry in every group, concurrently, and reports how long each took. The request's
+   * permit, from admission control, executes the writes on the caller's behalf.
+   */
   @PostMapping("/api/health")
   ResponseEntity<ObjectNode> health(WebRequest request) {
     List<GroupView> groups = service.groups();

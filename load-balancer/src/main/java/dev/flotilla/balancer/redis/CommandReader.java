@@ -132,7 +132,10 @@ final class CommandReader {
     }
   }
 
-  /** Discards the current command, and returns false if that is impossible. */
+  /**
+   * Discards the current command. Returns false if there is neither a decoded command nor a partly
+   * received RESP array to skip.
+   */
   boolean dropCommand() {
     boolean wasDecoded = next != null;
     next = null;

@@ -44,6 +44,7 @@ final class CommandService {
     ConnectionCommands.register(local);
     new ClientCommands(clients).register(local);
     new TrackingCommands(clients).register(local);
+    // load() returns the workload statistics and the slow log.
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
@@ -66,6 +67,7 @@ final class CommandService {
                 workers,
                 host.watches(),
                 clients::redisRelease),
+            // The cluster's value size limit, or the lowest possible one until it is known.
             host.admission()::conservativeMaxValueBytes,
             // The limits for large jobs: commands, scripts and MULTIs that exceed the size limits
             // of an ordinary transaction.
@@ -157,6 +159,7 @@ final class CommandService {
     int database = client.session.database();
     Supplier<List<ByteString>> keys =
         () -> spec.keys(args).stream().map(key -> RedisKeys.of(database, key)).toList();
+    // Charge the command to the caller's rate limit, and audit it.
     var refused = client.identity.permit().countCommand(command.auditName, spec.mayWrite(), keys);
     return refused == null ? null : Reply.error("TRYAGAIN " + refused.message());
   }

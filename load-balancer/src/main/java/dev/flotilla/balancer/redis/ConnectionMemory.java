@@ -152,8 +152,9 @@ final class ConnectionMemory {
   }
 
   /**
-   * Returns whether receiving a large command must pause, because other large commands or replies
-   * are using the balancer's memory budget for them. Those have their own timeouts.
+   * Returns whether receiving a large command must pause, because other connections are using the
+   * balancer's memory for large commands and replies. Timeouts limit how long they can keep that
+   * memory.
    */
   boolean isLargeInputPaused() {
     return client.session.shouldPauseInput(overflow.largeInput.lentBytes());

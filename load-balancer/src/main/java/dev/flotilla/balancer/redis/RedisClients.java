@@ -201,6 +201,7 @@ final class RedisClients {
     }
   }
 
+  /** Offsets this balancer's client ids, so that they are unlikely to match another balancer's. */
   void skipClientIds(long count) {
     lastId.addAndGet(count);
   }
@@ -246,6 +247,7 @@ final class RedisClients {
   /** Begins a graceful shutdown. Call it on the engine loop. */
   void stop() {
     stopping = true;
+    // Wakes each connection, so that it submits its waiting commands and closes if it can.
     var _ = forEach(ClientConnection::retryAdmission);
     Runnable finishAll = () -> forEach(connection -> connection.drainAndClose(null));
     var _ = engineLoop().eventLoop.schedule(finishAll, STOP_GRACE_NANOS, TimeUnit.NANOSECONDS);

@@ -41,6 +41,8 @@ final class RedisCommandRecorder {
     metrics.recordReply(received.command, sent, rejected, nowNanos - received.receivedNanos);
     if (OperationRecorder.ENABLED) {
       long nanos = Math.min(nowNanos - received.receivedNanos, nowNanos - resumedNanos);
+      // The last argument is whether the command mostly waited for the connection's earlier
+      // commands.
       received.recordReply(sent, sentBytes, nanos, nowNanos, nowNanos - lastReplyNanos < nanos / 2);
       lastReplyNanos = nowNanos;
       trackMultiKeys(received, sent);

@@ -287,6 +287,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private void updateReservations() {
     if (state != State.CLOSED) {
       if (client.session.pendingCount() == 0) {
+        // The connection no longer counts as a request in flight.
         quota.stopCounting();
       }
       memory.updateReservation();

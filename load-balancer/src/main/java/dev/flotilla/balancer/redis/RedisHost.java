@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The balancer's services on which the Redis port depends.
  *
+ * @param router sends requests to the groups' leaders, and caches the cluster's metadata (layout)
  * @param watches creates watches on key changes
  * @param environment the clock, timer and randomness
  * @param load the workload statistics and the slow log

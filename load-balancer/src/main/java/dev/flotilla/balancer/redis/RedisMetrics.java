@@ -41,7 +41,10 @@ final class RedisMetrics implements EngineEvents {
 
   private static final int MAX_CODE_LENGTH = 32;
 
-  /** Why the port has closed a connection. */
+  /**
+   * Why the port has closed a connection. {@code MISSED_MESSAGES} means that a subscriber may have
+   * missed a published message.
+   */
   enum DropReason {
     TOO_MANY,
     PROTOCOL,

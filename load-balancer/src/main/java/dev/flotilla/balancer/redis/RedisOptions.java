@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * @param anonymousSentinel whether the Sentinel port answers unauthenticated clients
  * @param maxConnections the limit for all ports together, of which one address may use a quarter
  *     unless it is a trusted proxy
- * @param legacyInfo whether INFO reports memory and keys as release 0.5 did
+ * @param legacyInfo whether INFO, as in release 0.5, announces Redis 7.2, counts all keys as {@code
+ *     db0}, and ignores storage quotas in its memory figures
  */
 public record RedisOptions(
     @Nullable HttpOptions listen,

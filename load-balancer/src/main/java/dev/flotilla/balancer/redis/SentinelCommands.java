@@ -225,6 +225,7 @@ final class SentinelCommands {
       return Reply.NULL_ARRAY;
     }
     SentinelMaster master = membership.master(name);
+    // Lets a client that subscribes later be notified of a failover in between.
     client.sentinelSubscriptions().recordReportedMaster(name, master);
     return SentinelReplies.bulkArray(SentinelReplies.hostAndPort(master.getRedis()));
   }

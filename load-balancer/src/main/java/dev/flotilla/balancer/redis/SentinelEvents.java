@@ -65,6 +65,7 @@ final class SentinelEvents {
       SentinelSubscriptions subscriptions, boolean patterns, List<ByteString> names) {
     boolean isFirst = !subscriptions.counts().hasAny();
     List<Reply> pushes = new ArrayList<>(subscriptions.subscribe(patterns, names));
+    // Report any failover since this connection looked up the master.
     pushes.addAll(subscriptions.missedSwitchMessages(membership::master));
     if (isFirst) {
       // Lettuce looks up the master only after an event, even when it has just reconnected.

@@ -39,7 +39,8 @@ import java.util.stream.Collectors;
 /**
  * Implements Redis's INFO, LATENCY and CONFIG RESETSTAT. The statistics describe this balancer,
  * except those about keys and quotas, which are cluster-wide. The host provides the balancer's
- * services, and the engine executes data commands.
+ * services, such as the router that sends requests to the groups, and the engine executes data
+ * commands.
  */
 final class ServerInfo {
 

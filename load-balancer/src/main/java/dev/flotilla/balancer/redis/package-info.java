@@ -4,8 +4,8 @@
  * commands.
  *
  * <p>Each connection is confined to its {@code ConnectionLoop}. Commands go from {@code
- * CommandReader} through {@code CommandIntake} into the session's queue, and replies are sent by
- * {@code ReplyWriter}. The package {@code redis.engine} describes the threading model.
+ * CommandReader} through {@code CommandIntake} into the connection's command queue, and replies are
+ * sent by {@code ReplyWriter}. The package {@code redis.engine} describes the threading model.
  *
  * <p>For backpressure, a connection stops reading when admission control has no capacity for its
  * commands and unsent replies. The size of a reply is not known in advance, so replies may exceed

@@ -73,6 +73,11 @@ public final class KeyFeeds implements AutoCloseable {
     return watches.watch(range, from, filter, listener);
   }
 
+  /**
+   * Adds a subscriber to the group's feed.
+   *
+   * @param state the group's current and compacted revisions, from which an idle feed starts
+   */
   private Feeds.Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Feeds.Subscriber subscriber) {
     EventFeed feed = feeds.computeIfAbsent(group, _ -> EventFeed.ofShard(service, group, loop));

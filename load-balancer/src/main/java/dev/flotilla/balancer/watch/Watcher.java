@@ -5,8 +5,9 @@ import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**
- * A subscriber to the change events of a key interval. A watcher has no queue, only a position in
- * the group's history. All methods are called on the {@link EventFeed}'s event loop.
+ * A subscriber to the change events of a key interval. An {@link EventFeed} tails the group's
+ * history for all watchers, and calls their methods on its event loop. A watcher has no queue, only
+ * a position in that history.
  */
 public abstract class Watcher {
   enum State {

@@ -39,6 +39,7 @@ record MountedRoutes(List<Route> all, Executor threads) {
   }
 
   private Mono<ServerResponse> handle(Route route, ServerRequest request) {
+    // An earlier filter has authenticated the request and applied admission control.
     WebRequest admitted = AdmissionFilter.admittedRequest(request.exchange());
     CompletableFuture<WebResponse> response =
         switch (route.handler()) {

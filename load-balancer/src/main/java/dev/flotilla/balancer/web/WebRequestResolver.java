@@ -7,8 +7,8 @@ import org.springframework.web.reactive.result.method.SyncHandlerMethodArgumentR
 import org.springframework.web.server.ServerWebExchange;
 
 /**
- * Resolves controller parameters of type {@link WebRequest}, which provides the authenticated
- * caller, the admission permit and the body.
+ * Resolves controller parameters of type {@link WebRequest}, a request that has passed admission
+ * control (the checks of permissions and load limits).
  */
 final class WebRequestResolver implements SyncHandlerMethodArgumentResolver {
 

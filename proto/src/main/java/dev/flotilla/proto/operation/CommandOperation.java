@@ -320,7 +320,8 @@ public enum CommandOperation implements Operation<Command> {
     List<Command> nested = nestedCommands(command);
     for (int i = 0; i < nested.size(); i++) {
       CommandOperation operation = of(nested.get(i));
-      // Every version skips or rejects any other nested operation.
+      // A nested operation that transactions do not allow needs no level, because every version
+      // skips or rejects it.
       if (operation.isAllowedInTransaction()) {
         needed = Math.max(needed, operation.level(nested.get(i)));
       }

@@ -79,8 +79,9 @@ public final class TxnLimits {
   public static final int MAX_CLEANUP_BATCH_SIZE = 1_000;
 
   /**
-   * The maximum ballot (the number that orders transactions by age, oldest first). A retry must
-   * exceed the highest aborted ballot, so the limit is far from overflow.
+   * The maximum ballot (the number that orders transactions by age, oldest first). A retry needs a
+   * higher ballot than any aborted attempt, so the limit leaves room to increment one without
+   * overflow.
    */
   public static final long MAX_BALLOT = 1L << 62;
 

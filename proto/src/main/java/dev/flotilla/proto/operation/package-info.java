@@ -1,6 +1,6 @@
 /**
  * The command table: the metadata of each operation of kv.proto, namely its name, keys, required
- * permissions, size and feature level (the cluster-wide version that it needs). The router,
+ * permissions, size and feature level (the cluster-wide version that it needs). Request routing,
  * admission control and the state machine all consult this table, and pass the message itself on
  * unchanged.
  */

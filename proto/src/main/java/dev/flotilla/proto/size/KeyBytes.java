@@ -34,6 +34,7 @@ public final class KeyBytes {
    * root is counted.
    */
   public static long ofCollection(ValueType type, ByteString root) {
+    // A hash with expiring fields has a fixed-size header before its root.
     if (FieldExpiry.of(type, root) != null) {
       return FieldExpiry.BYTES + ofRoot(root.substring(FieldExpiry.BYTES), 1);
     }

@@ -9,7 +9,7 @@ import java.util.function.LongSupplier;
 public final class NodeBudget {
   /**
    * The assumed throughput that converts sent bytes to time. Most of their cost cannot be measured,
-   * because it arises after the step and at the receiver.
+   * because it arises asynchronously and at the receiver.
    */
   private static final double SENT_BYTES_PER_SECOND = 128 << 20;
 
@@ -29,6 +29,7 @@ public final class NodeBudget {
     rate.observe(requests.getAsLong());
   }
 
+  /** Sets the minimum share of the time. A value of 100 disables throttling. */
   public void setFloorPercent(int percent) {
     budget.setFloorPercent(percent);
   }
@@ -38,7 +39,7 @@ public final class NodeBudget {
     return budget.share(requestsPerSecond());
   }
 
-  /** Charges the cost of a step, and returns how many nanoseconds the next step should wait. */
+  /** Charges one unit of background work, and returns how many nanoseconds the next should wait. */
   public long spend(long workNanos, long sentBytes) {
     double perSecond = requestsPerSecond();
     budget.spend(workNanos + Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND), perSecond);

@@ -97,7 +97,7 @@ public sealed interface ApplierWork {
   /**
    * Fails the group's waiting requests and closes its state machine, without a flush.
    *
-   * @param then runs on the applier's thread, after the group's last event
+   * @param then runs on the applier's thread, after its last report on this group to the event loop
    */
   record Close(int group, Runnable then) implements GroupWork {}
 

@@ -62,6 +62,8 @@ final class ParallelAppliers implements ApplyExecutor {
 
   private void open(ApplierWork.Open open) {
     Applier applier = new Applier(clock, listener, metrics, new TreeMap<>());
+    // The scheduler runs the queue and flushes the client replies. Registering returns the callback
+    // with which the applier signals new work.
     applier.onWork(scheduler.register(applier::processQueue, applier.replies()));
     if (appliers.putIfAbsent(open.handle().group, applier) != null) {
       throw new IllegalStateException("group " + open.handle().group + " is open already");

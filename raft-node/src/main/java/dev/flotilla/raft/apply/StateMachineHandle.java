@@ -46,8 +46,8 @@ public final class StateMachineHandle {
   @Nullable String failure;
 
   /**
-   * Whether the event loop must be woken when entries are applied. Set by the event loop, and
-   * accessible from any thread.
+   * Whether the event loop must be woken when entries are applied, because it has more to submit or
+   * is shutting down. Set by the event loop, and accessible from any thread.
    */
   public volatile boolean notifyLoopOnProgress;
 

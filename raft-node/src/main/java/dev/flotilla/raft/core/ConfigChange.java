@@ -148,6 +148,7 @@ final class ConfigChange {
     }
     TreeSet<Integer> learners = new TreeSet<>(target.learners());
     learners.removeAll(current.voters());
+    // Demoted voters become learners only when the joint configuration ends.
     TreeSet<Integer> learnersNext = new TreeSet<>(target.learners());
     learnersNext.retainAll(current.voters());
     TreeMap<Integer, Member> members = new TreeMap<>(current.members());

@@ -94,7 +94,8 @@ public sealed interface Input {
   /**
    * The connection to {@code peer} broke, or was missing when a message had to be sent.
    *
-   * @param deferCampaign if the peer is the leader, let other followers campaign first
+   * @param deferCampaign whether to let other followers campaign first if the peer is the leader,
+   *     because this node's JVM is less warmed up
    */
   record PeerUnreachable(int peer, boolean deferCampaign) implements Input {
     public PeerUnreachable(int peer) {

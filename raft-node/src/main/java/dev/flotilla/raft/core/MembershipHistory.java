@@ -131,9 +131,9 @@ final class MembershipHistory {
   }
 
   /**
-   * Returns whether this incarnation of the node is a voter in the last committed membership, or an
-   * incoming voter in a later one. Only such a replica may start an election; see {@link
-   * ReplicaState#mayCampaign}.
+   * Returns whether this incarnation of the node is a voter in the last committed membership, or in
+   * a later one (in its new half, if that membership is joint). Only such a replica may start an
+   * election; see {@link ReplicaState#mayCampaign}.
    */
   boolean mayCampaign(int node, ReplicaIdentity identity, long commitIndex) {
     boolean latest = true;

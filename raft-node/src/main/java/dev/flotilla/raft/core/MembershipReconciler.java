@@ -123,7 +123,8 @@ final class MembershipReconciler {
   }
 
   private @Nullable Membership planRegistration(Membership membership) {
-    // The common case, checked at every heartbeat and commit.
+    // The common case, checked at every heartbeat and commit. An incarnation of 0 means that there
+    // is none.
     if (replica.identity.incarnation() == 0 || membership.areAllRegistered()) {
       return null;
     }
@@ -184,6 +185,7 @@ final class MembershipReconciler {
         voters.remove(progress.node);
         TreeSet<Integer> learners = new TreeSet<>(membership.learners());
         learners.add(progress.node);
+        // Mark the learner for promotion; 0 means that it replaces no other node.
         Membership next = membershipOf(voters, learners, membership.with(member.withPromotion(0)));
         if (change.isReady(next)) {
           nextDemotionNanos = replica.nowNanos + DEMOTION_TIMEOUTS * electionTimeoutNanos();

@@ -40,8 +40,8 @@ final class Progress {
   long nextIndex;
 
   /**
-   * The index at which the follower reported a checksum mismatch ({@link LogComparison}), or 0 if
-   * there is none.
+   * The index at which the follower's log has the leader's term but a different checksum, so that
+   * one of the logs is corrupt ({@link LogComparison}), or 0 if there is none.
    */
   long mismatchIndex;
 

@@ -156,7 +156,7 @@ public final class RaftCore {
     stopped = false;
   }
 
-  /** Detects that the leader's process was paused (hazard H28); see {@link HeartbeatRounds}. */
+  /** Restarts the check-quorum timeout if the leader's process was paused (hazard H28). */
   private void detectPause() {
     if (replica.isLeader()
         && !followers.all().isEmpty()
@@ -284,6 +284,7 @@ public final class RaftCore {
     }
   }
 
+  /** Handles a lost connection; {@code deferCampaign} lets other followers campaign first. */
   private void peerUnreachable(int peer, boolean deferCampaign) {
     Progress progress = followers.find(peer);
     if (progress != null) {
@@ -293,7 +294,6 @@ public final class RaftCore {
     }
   }
 
-  /** Compares terms before anything else (Raft thesis §3.3). */
   private void receive(Message message, long incarnation) {
     if (message.to() != replica.self || message.from() == replica.self) {
       return; // not for this replica: a node's address is wrong

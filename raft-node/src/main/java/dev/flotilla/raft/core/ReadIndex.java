@@ -102,10 +102,11 @@ final class ReadIndex {
   }
 
   /**
-   * Sends an ordinary heartbeat round, and attaches the waiting reads to it if an entry of this
-   * term is committed.
+   * Sends a heartbeat round, and attaches the waiting reads to it if an entry of this term is
+   * committed.
    */
   void startRound() {
+    // False means that the round does not announce a pause of heartbeats, as an idle group's would.
     rounds.send(false);
     if (nextBatch.count > 0 && replica.committedInTerm()) {
       nextBatch.round = rounds.current();

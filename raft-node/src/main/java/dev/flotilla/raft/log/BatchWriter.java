@@ -32,7 +32,13 @@ final class BatchWriter {
 
   private final ReservedSpace reserved;
   private final int maxBufferBytes;
+
+  /**
+   * How far the file is extended with zeros at a time, so that most syncs need not record a new
+   * file size.
+   */
   private final int zeroFillBytes;
+
   private final CRC32C crc = new CRC32C();
   private ByteBuffer buffer;
   private Segment segment;

@@ -345,6 +345,10 @@ public final class LogRepair implements AutoCloseable {
     }
   }
 
+  /**
+   * Returns whether the run contains all of the group's entries. Those from before the run have the
+   * location {@code ABSENT}.
+   */
   private static boolean isComplete(GroupState state) {
     return state.entries().isEmpty() || state.entries().firstLocation() != LogPointer.ABSENT;
   }

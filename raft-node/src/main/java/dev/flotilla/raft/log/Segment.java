@@ -65,7 +65,10 @@ final class Segment {
     end = newEnd;
   }
 
-  /** Returns the zero-fill strategy that suits the average batch size of this segment. */
+  /**
+   * Returns how to write the zeros: in page-sized writes if this segment's batches are small on
+   * average, and otherwise in large ones.
+   */
   ZeroFill zeroFill() {
     return ZeroFill.forBatchesOf(appendedBytes / Math.max(1, appendedBatches));
   }

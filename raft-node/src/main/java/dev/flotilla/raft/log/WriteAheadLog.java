@@ -138,8 +138,8 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Returns whether the directory holds a log, or a repair was interrupted while replacing it. A
-   * node that once had a log and finds none has lost it.
+   * Returns whether the directory holds a log, or the salvage of a damaged log was interrupted
+   * while replacing it. A node that once had a log and finds none has lost it.
    */
   public static boolean exists(Disk disk, String directory) throws IOException {
     return LogRepair.isReplacing(disk, directory)

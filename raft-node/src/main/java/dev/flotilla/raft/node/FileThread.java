@@ -30,6 +30,10 @@ public final class FileThread implements BackgroundWork, AutoCloseable {
     thread.wake();
   }
 
+  /**
+   * Runs all pending tasks, and returns how many nanoseconds the thread may sleep unless it is
+   * woken.
+   */
   private long runTasks() {
     for (Runnable task = poll(); task != null; task = poll()) {
       task.run();

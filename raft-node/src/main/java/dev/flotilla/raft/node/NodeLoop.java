@@ -76,7 +76,10 @@ public final class NodeLoop {
   private final LeadershipTransfers transfers = new LeadershipTransfers();
   private final MembershipChanges membershipChanges;
   private final List<LoopEvent.LeaderRequested> leaderRequests = new ArrayList<>();
+
+  /** The nodes to stay connected to: the current and prospective members of all groups. */
   private final PeerSet peerSet;
+
   private final EventQueue.PassInput input = new EventQueue.PassInput();
   private final List<Replica> replicasWithRequests = new ArrayList<>();
   private @Nullable ShutdownDrain drain;
@@ -124,10 +127,7 @@ public final class NodeLoop {
     return replica == null ? null : replica.view();
   }
 
-  /**
-   * Returns whether the log is synced and ends with a batch that proves it, so that damage cannot
-   * be mistaken for a torn write.
-   */
+  /** Returns whether the log is synced and {@linkplain #sealIfIdle sealed}. */
   public boolean isLogSealed() {
     return !wal.isDirty() && !wal.isUnsealed();
   }
@@ -242,6 +242,7 @@ public final class NodeLoop {
       case LoopEvent.CopyRequested requested ->
           ReplicaCopier.start(context, queue, wal, replicaSet, requested);
       case LoopEvent.BackupRequested requested -> requested.run().run();
+      // Another thread has finished its part of opening, copying or deleting a replica.
       case LoopEvent.StepDone step -> step.next().run();
       case LoopEvent.AddressesChanged changed -> {
         context.addresses.setRegistered(changed.registered());
@@ -260,6 +261,7 @@ public final class NodeLoop {
   }
 
   private void receive(EventQueue.PeerBatch batch) {
+    // Each batch carries the sending node's status, such as its wall-clock time.
     context.recordReport(batch.from(), batch.report());
     if (batch.report().keepAlive()) {
       Input alive = new Input.PeerAlive(batch.from());
@@ -366,8 +368,9 @@ public final class NodeLoop {
   }
 
   /**
-   * Appends a batch to an idle log to prove that its last sync completed, so that damage to the
-   * synced data is not mistaken for a torn write (hazard H34).
+   * Seals an idle log by appending an empty batch of records. That batch is written after the last
+   * sync and so proves that the sync completed. Recovery then cannot mistake damage to the synced
+   * data for a torn write (hazard H34).
    */
   private void sealIfIdle() {
     if (wal.isUnsealed() && context.nowNanos - sealNanos >= 0) {

@@ -59,6 +59,8 @@ final class NodeReceiver implements Transport.Receiver {
         metrics.peerMessagesRefused.incrementAndGet();
       }
     }
+    // A keep-alive replaces the heartbeats of all idle groups. The PeerReport is the sending node's
+    // status, such as its clock and whether its disk is nearly full.
     if ((!messages.isEmpty() || batch.getKeepAlive())
         && !queue.offerPeer(
             new EventQueue.PeerBatch(fromNode, PeerReport.of(batch), messages, bytes))) {

@@ -182,7 +182,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     ingress.submit(channel, batch);
   }
 
-  /** Submits internal requests of the control plane, which may be privileged. */
+  /**
+   * Submits requests of the control plane, which may do what clients may not, such as assigning
+   * slots.
+   */
   @Override
   public void submitOwn(ClientChannel channel, RequestBatch batch) {
     ingress.submit(channel, batch, true);

@@ -245,6 +245,7 @@ final class ReplicaSet {
     }
     List<CompletableFuture<Boolean>> bootstraps = new ArrayList<>();
     for (ReplicaSpec spec : waiting) {
+      // asNew() has set the flag only if this node is one of the group's initial members.
       if (spec.isNew()) {
         bootstraps.add(new CompletableFuture<>());
         open(spec, bootstraps.getLast());
@@ -268,6 +269,7 @@ final class ReplicaSet {
     return status.membership().isEmpty() && status.lastIndex() == 0 && status.term() == 0;
   }
 
+  /** Deletes the group's replica if it has the given incarnation, or regardless if that is 0. */
   void delete(int group, long incarnation, CompletableFuture<Boolean> done) {
     Replica replica = open.get(group);
     boolean matches =

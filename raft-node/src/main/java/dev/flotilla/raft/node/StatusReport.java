@@ -109,6 +109,8 @@ final class StatusReport {
       status.setOldestLockMillis(
           Math.max(0, replica.cuts.groupMillis() - unfinished.lockedSinceMillis()));
     }
+    // The times since the last contact with a leader, since a leadership transfer was requested,
+    // and since this replica lost its leadership without a transfer.
     if (core.sinceLeaderContactNanos() != Long.MAX_VALUE) {
       status.setSinceLeaderContactMillis(core.sinceLeaderContactNanos() / NANOS_PER_MILLI);
     }

@@ -136,6 +136,7 @@ public final class NodeRecovery {
           env,
           incarnation,
           wal,
+          // The groups that have a directory on this disk and are not being deleted.
           Tombstones.liveGroups(disk),
           recovered,
           spec -> new Opening(spec, owner, opened),

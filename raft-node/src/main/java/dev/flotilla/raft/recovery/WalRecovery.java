@@ -291,6 +291,8 @@ final class WalRecovery {
       }
       wal.create(group, seed.get());
     } else if (!inWal) {
+      // A term or vote without a log means lost data. That requires a new incarnation, unless the
+      // replica has just got one and has not used it yet.
       boolean hasHardState = !directory.hardState().equals(HardState.INITIAL);
       if (hasHardState && !directory.hasFreshRejoinIdentity()) {
         renewIncarnations(

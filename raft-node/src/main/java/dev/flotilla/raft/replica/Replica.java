@@ -223,7 +223,7 @@ public final class Replica implements Effects {
     }
   }
 
-  /** Steps the core when a timer is due, and expires requests. */
+  /** Fires the core's due timer, expires requests, and transfers leadership off a full disk. */
   public void tick() {
     if (failure == null && context.nowNanos >= core.nextDeadlineNanos() && mayTick()) {
       step(new Input.Tick());
@@ -383,6 +383,7 @@ public final class Replica implements Effects {
 
   @Override
   public void emit(Effect effect) {
+    // The network threads answer roll calls, so they need the current term and commit index.
     rollCalls.publish();
     switch (effect) {
       case Effect.Append append -> {
@@ -586,6 +587,7 @@ public final class Replica implements Effects {
   private void failPending(ErrorCode error, String message) {
     rollCalls.stop();
     if (role == Role.LEADER) {
+      // Followers of an idle group expect no heartbeats, and would not notice this leader stop.
       sender.cancelHeartbeatPause();
     }
     requests.close(error, message);

@@ -41,7 +41,8 @@ public final class ReplicaCompaction {
 
   /**
    * Returns the compaction request for the Raft core, once the state is flushed up to {@code
-   * index}.
+   * index}. A follower that receives a snapshot gets the estimated transfer time as extra time to
+   * catch up.
    *
    * @param snapshotBytes the size of the last snapshot, which includes data that the state's
    *     logical size omits
@@ -95,6 +96,8 @@ public final class ReplicaCompaction {
         (wasOverLimit || !isOverLimit)
             && policy.isForcedCompactionPending(groupLog)
             && !context.disk.isLow(context.nowNanos);
+    // The entries after the index that retainedAfter returns are kept for backups. Compact only if
+    // the log still has earlier ones.
     if (!waitsForFollower && policy.retainedAfter(archivedIndex()) > groupLog.base().index()) {
       start(true, isOverLimit);
     }

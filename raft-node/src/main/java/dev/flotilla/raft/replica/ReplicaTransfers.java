@@ -119,7 +119,8 @@ public final class ReplicaTransfers {
 
   /**
    * Chooses the nearest of the caught-up followers with a warmed-up JVM, if another follower has
-   * only just started. Otherwise returns 0, which leaves the choice to the Raft core.
+   * only just started. Otherwise returns 0, which leaves the choice to the Raft core. Reported
+   * uptimes are capped at one minute, so the round-trip time decides among warm followers.
    */
   private int warmSuccessor(CoreStatus status) {
     List<Integer> byUptime =

@@ -16,7 +16,8 @@
  *   <li>The instruction to bootstrap a later group names the initial members by their incarnations.
  *       So it needs no {@code init}, and a wiped node cannot bootstrap the group a second time.
  *   <li>Messages from non-members are accepted only while there is no leader. The sender's commit
- *       index, snapshot and clock reading do not count until the log lists it as a member.
+ *       index, snapshot and timestamp (which advances the clock by which keys expire) do not count
+ *       until the log lists it as a member.
  * </ul>
  *
  * <p>On a full disk, committed entries wait for space, and votes use reserved space.

@@ -84,8 +84,8 @@ public final class ClientCall {
   }
 
   /**
-   * Marks this call as an internal request of the control plane, which may be privileged; see
-   * {@link CommandFrame#encodeInternal}.
+   * Marks this call as a request of the control plane, which may do what clients may not, such as
+   * assigning slots.
    */
   public void markInternal() {
     internal = true;
@@ -179,7 +179,7 @@ public final class ClientCall {
       }
       return machine.rollCall(query);
     }
-    // queryOwn() serves the cluster's internal queries, which may be privileged.
+    // queryOwn() serves the queries that come from a node instead of a client.
     return internal ? machine.queryOwn(query, groupMillis) : machine.query(query, groupMillis);
   }
 

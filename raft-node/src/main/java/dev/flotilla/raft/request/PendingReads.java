@@ -59,6 +59,7 @@ public final class PendingReads {
     waiting
         .values()
         .removeIf(batch -> {
+          // The earliest deadline of the remaining calls, or MAX_VALUE if there are none.
           long nextNanos = ClientCall.expire(batch.calls(), nowNanos, expired);
           nextDeadlineNanos = Math.min(nextDeadlineNanos, nextNanos);
           return nextNanos == Long.MAX_VALUE;

@@ -22,6 +22,7 @@ public final class ReplyOutbox {
    */
   private @Nullable ClientChannel last;
 
+  /** Sends the reply, or returns false if the call has already been answered. */
   public boolean answer(ClientCall call, Reply.Builder reply) {
     if (!call.answer(reply)) {
       return false;

@@ -20,7 +20,8 @@ final class ChecksumReader {
   /**
    * Creates a reader at the start of the file.
    *
-   * @param rewriting whether to write every byte back, so that the next sync covers it
+   * @param rewriting whether to write every byte back, so that the next sync covers it. After a
+   *     failed sync, the kernel may treat bytes as clean that never reached the disk
    */
   ChecksumReader(DiskFile file, boolean rewriting) {
     this.file = file;

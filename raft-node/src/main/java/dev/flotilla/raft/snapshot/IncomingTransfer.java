@@ -165,6 +165,7 @@ final class IncomingTransfer implements AutoCloseable {
     if (busy) {
       return 0;
     }
+    // A report that is still due could not be sent, as on a full connection, and is retried soon.
     return reportDue
         ? OutgoingTransfer.STREAM_FULL_NANOS
         : Math.max(0, lastReceivedNanos + 2 * context.options().stallNanos() - nowNanos);

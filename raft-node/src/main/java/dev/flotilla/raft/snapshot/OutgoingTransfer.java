@@ -179,6 +179,7 @@ final class OutgoingTransfer implements AutoCloseable {
       return;
     }
     lastSequence = progress.getSequence();
+    // skipComplete() advances from the end of a file to the start of the next non-empty one.
     Position requested = reported.skipComplete(manifest);
     // At the end the receiver verifies checksums, which may take long: any report then counts as
     // progress.

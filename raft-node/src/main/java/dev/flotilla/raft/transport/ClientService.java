@@ -132,7 +132,12 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   private final class RequestObserver implements StreamObserver<RequestBatch> {
     private final ClientStream stream;
     private final BiConsumer<ClientChannel, RequestBatch> submit;
+
+    /**
+     * Whether the caller may write to the metadata group, which holds the cluster's configuration.
+     */
     private final boolean privileged;
+
     private final String caller;
 
     /** The feature level that the client has declared, or -1 until its first batch is accepted. */
@@ -212,6 +217,10 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       return valid.build();
     }
 
+    /**
+     * Returns the refusal of a request that is invalid or cannot be served yet ({@code
+     * retryReason}), or null to accept it.
+     */
     private Reply.@Nullable Builder refusal(Request request) {
       String reason = refusalReason(request);
       ErrorCode code =

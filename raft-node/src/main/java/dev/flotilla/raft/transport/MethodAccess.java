@@ -64,6 +64,7 @@ final class MethodAccess implements ServerInterceptor {
           // The driver (the control loop on the metadata group's leader) runs on a node, and needs
           // to read the status and change members.
           allow(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
+          // RecordDeletion adds a mass deletion, such as FLUSHDB, to the node's audit log.
           allow(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),
           allow(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           allow(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),

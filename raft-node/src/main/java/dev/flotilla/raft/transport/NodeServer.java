@@ -20,7 +20,10 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** A node's gRPC server: the peer, client, control and admin services on one port. */
+/**
+ * A node's gRPC server, with one port for Raft peers, clients, the control plane, operators and
+ * heartbeats (health probes of the network links, unrelated to Raft's).
+ */
 public final class NodeServer implements AutoCloseable {
   private static final long DRAIN_MILLIS = 300;
 

@@ -116,6 +116,7 @@ final class Peer {
     }
   }
 
+  /** Returns whether the peer is in another data centre and responds to pings. */
   boolean acceptsPulses() {
     return distance.acceptsPulses();
   }

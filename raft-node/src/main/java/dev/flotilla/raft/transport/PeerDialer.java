@@ -186,8 +186,8 @@ final class PeerDialer<M extends MessageLite> {
     }
 
     /**
-     * Starts the handshake only once connected, so that a dial that hangs does not block the peer's
-     * stream.
+     * Starts the handshake only once connected. A pending handshake can make this node reject a
+     * stream that the peer dials, which a hanging connection attempt must not cause.
      */
     private void onReady() {
       if (!connected) {

@@ -92,6 +92,7 @@ final class PeerDistance {
     isUnresponsive = false;
     long now = System.nanoTime();
     roundTrip.add(now, now - sentNanos);
+    // The WAN round-trip time is 0 if the replies are as fast as within one data centre.
     if (roundTrip.wanRttNanos() == 0) {
       rttNanos = 0;
     } else if (++slowReplies < REQUIRED_SLOW_REPLIES) {

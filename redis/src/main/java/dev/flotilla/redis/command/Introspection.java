@@ -31,6 +31,10 @@ final class Introspection {
     this.table = table;
   }
 
+  /**
+   * Registers the commands. {@code RUNS_LOCALLY} means that the balancer replies without the
+   * cluster.
+   */
   void register(CommandTable.Builder builder) {
     KeyPositions none = KeyPositions.NONE;
     builder

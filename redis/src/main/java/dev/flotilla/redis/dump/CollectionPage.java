@@ -23,7 +23,7 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
   /**
    * Reads up to {@code count} elements, starting at rank {@code from}.
    *
-   * @param answer the response to {@link CollectionReader#request}
+   * @param answer the response to the initial read of the key, {@link CollectionReader#request}
    * @return the elements, or empty if the key does not exist
    * @throws DumpException if the key cannot be read
    */

@@ -41,8 +41,9 @@ public final class CollectionReader {
     this.key = key;
     this.initialItem = initialItem;
     this.revision = revision;
-    // The view fetches the pages of the collection's B+tree on demand, and counts the changes of
-    // its root. The last argument generates version IDs for written pages.
+    // The view fetches the pages of the collection's B+tree on demand: run() repeats an operation
+    // until no page is missing. The view also counts the changes of the root. The last argument
+    // generates version IDs for written pages.
     this.view =
         new RemoteKey(
             cluster,
@@ -51,6 +52,7 @@ public final class CollectionReader {
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
+    // The transfer decodes the stored value into elements, one step at a time.
     ElementTransfer transfer = ElementTransfer.of(initialItem.type(), view, key);
     this.header = view.run(transfer::header);
     this.groups = view.run(transfer::groups);
@@ -140,6 +142,7 @@ public final class CollectionReader {
    * chunk that contains its value.
    */
   public List<Element> next() {
+    // Reads until the buffered elements no longer fit into one chunk.
     while (nextStep != null && Element.firstChunkSize(buffered) == buffered.size()) {
       int changesBefore = view.rootChanges();
       Step step = view.run(nextStep);

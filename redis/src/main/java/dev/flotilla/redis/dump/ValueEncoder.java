@@ -168,6 +168,10 @@ public final class ValueEncoder implements AutoCloseable {
     pages.close();
   }
 
+  /**
+   * The storage to which {@link ElementTransfer}, which inserts elements into the tree, writes the
+   * root and the pages.
+   */
   private final class LocalView extends TreeView {
     @Override
     public @Nullable Item get(ByteString key) {

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The complete value of a Redis key in memory, as a single command such as DUMP or RESTORE reads or
- * writes it.
+ * writes it. An {@link ElementTransfer} converts between the elements and the key's stored form.
  *
  * @param header the metadata beside the elements, such as a stream's last ID, or null if there is
  *     none
@@ -49,6 +49,7 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
   public void write(KeyView view, ByteString key) {
     ElementTransfer transfer = ElementTransfer.of(type, view, key);
     transfer.add(elements, header);
+    // A page's size() is the element count of the whole key, even if the page is empty.
     if (header == null && transfer.page(0, 0).size() != elements.size()) {
       throw new DumpException("an element comes twice");
     }

@@ -57,8 +57,8 @@ public final class RedisEngine {
   private final LaneScheduler lanes;
 
   /**
-   * Lets a pop such as BRPOP block without reading its keys if an equivalent pop is already
-   * blocked.
+   * Lets a command such as BRPOP block without first reading its keys, if one with the same keys
+   * and options is already blocked.
    */
   private final IdlePops idlePops;
 
@@ -67,8 +67,11 @@ public final class RedisEngine {
   /**
    * Creates the engine.
    *
+   * @param router sends each request to its group's leader
    * @param cache the engine loop's read cache, which is kept current by roll calls (ReadIndex-style
    *     quorum checks)
+   * @param environment the runtime services, whose {@code router()} holds the clock, timer and
+   *     random generator
    * @param maxValueBytes supplies the cluster's value size limit, which may increase; called from
    *     any thread
    * @param largeJobs the limits for jobs (commands, MULTIs or scripts) that are too large for an

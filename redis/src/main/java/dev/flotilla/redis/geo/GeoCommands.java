@@ -43,6 +43,10 @@ public final class GeoCommands {
 
   private GeoCommands() {}
 
+  /**
+   * Registers each command with its syntax, arity, key positions, summary, handler and flags. A
+   * search handler's boolean is whether the command may store its results.
+   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.GEO)

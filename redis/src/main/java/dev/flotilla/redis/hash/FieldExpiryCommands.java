@@ -37,6 +37,7 @@ public final class FieldExpiryCommands {
 
   private FieldExpiryCommands() {}
 
+  /** Adds each command with its syntax, Redis arity and key position ({@code FIRST} argument). */
   public static void register(CommandTable.Builder table) {
     table.group(CommandGroup.HASH);
     addWrite(table, "HEXPIRE key seconds", "after a number of seconds", TimeScale.SECONDS);
@@ -140,6 +141,7 @@ public final class FieldExpiryCommands {
       if (field == null || field.expiresAtMillis() == 0) {
         replies.add(field == null ? FieldWrites.NO_FIELD : FieldWrites.NO_DEADLINE);
       } else {
+        // The origin is the current time for a TTL, and 0 for a Unix time.
         long millis =
             field.expiresAtMillis() - scale.origin(() -> LazyFieldExpiry.now(context, key, hash));
         replies.add(Reply.integer(Math.ceilDiv(millis, scale.unitMillis)));

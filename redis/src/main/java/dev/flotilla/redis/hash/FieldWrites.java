@@ -71,6 +71,7 @@ final class FieldWrites {
     return getAndApply(
         parsed.fields,
         field -> {
+          // The TTL keyword is PERSIST in HGETEX, and KEEPTTL in HSETEX.
           if (parsed.hasTtlKeyword) {
             persist(field);
           } else {

@@ -47,7 +47,8 @@ public final class ListingCommands {
 
   /**
    * Registers the commands. The {@code BARRIER} flag makes a command wait for its connection's
-   * earlier commands, and later commands wait for it.
+   * earlier commands, and later commands wait for it. {@code MASS_DELETION} lets a user's role
+   * forbid the command.
    */
   public static void register(CommandTable.Builder table) {
     table
@@ -75,6 +76,7 @@ public final class ListingCommands {
             "Returns a random key of the database.",
             (context, _) ->
                 Reply.bulk(
+                    // The pick uses short scans, each of the first keys with some prefix.
                     new RandomKey(context.keyspace(context.database())::first, context.random())
                         .pick()),
             READONLY,

@@ -85,6 +85,7 @@ public final class ObjectCommands {
   }
 
   private static CommandHandler ifPresent(Reply reply) {
+    // Unlike get, peek reads only a key's metadata.
     return (context, arguments) -> context.peek(arguments.get(2)) == null ? Reply.NULL : reply;
   }
 

@@ -36,7 +36,12 @@ final class BatchDeadline {
   private static final long MIN_BACKOFF_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
   final PhaseTimer timer;
+
+  /**
+   * The service that sends each request to its group's leader, used here only to derive timeouts.
+   */
   private final KvService router;
+
   private long deadlineNanos;
   private boolean computeTimeExcluded;
   private int backoffs;

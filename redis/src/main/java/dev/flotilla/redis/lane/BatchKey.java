@@ -68,8 +68,8 @@ final class BatchKey {
   long changeRevision;
 
   /**
-   * The time by which the key's Raft group expires data, as first reported by a read, or 0 if
-   * unknown.
+   * The clock of the key's Raft group, against which expiry times are compared, as first reported
+   * by a read, or 0 if unknown.
    */
   long clockMillis;
 

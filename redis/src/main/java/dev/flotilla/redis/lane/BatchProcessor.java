@@ -114,8 +114,8 @@ final class BatchProcessor {
   }
 
   /**
-   * Starts as if the first attempt had ended with this failure, for a command that was first sent
-   * outside a batch.
+   * Starts as if the first attempt had ended with this failure, for a SET that was first sent
+   * directly to its Raft group.
    */
   void resume(Failed failure) {
     runGuarded(() -> onFailure(failure));
@@ -181,6 +181,7 @@ final class BatchProcessor {
     read(reader);
   }
 
+  /** Retries the first jobs. {@code keepOnly} returns the others to the lane. */
   private void attemptFirstJobs(int count) {
     batch.keepOnly(count);
     lastReads = null;
@@ -272,6 +273,7 @@ final class BatchProcessor {
       finish(); // The job's reply already reports the exceeded limit.
     } else {
       batch.keepOnly(run.jobsRun);
+      // A job is cancelled if its audit log records cannot be written.
       batch.jobs().forEach(Job::audit);
       if (batch.dropCancelled()) {
         attemptFirstJobs(size());
@@ -324,8 +326,8 @@ final class BatchProcessor {
   }
 
   /**
-   * Ends a batch of probes (read-only trial runs of blocking commands), and marks each to be
-   * resubmitted as a regular job.
+   * Ends a batch of probes (read-only trial runs of blocking commands) that missed the cache or are
+   * too large, and marks each to be resubmitted as a regular job.
    */
   private void endProbes() {
     for (Job probe : batch.jobs()) {
@@ -378,8 +380,8 @@ final class BatchProcessor {
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         batch.reservations.onCommitted(plan.ops());
-        // While a commit is in doubt (timed out with an unknown outcome), later batches may change
-        // its keys.
+        // Update the caches. If the commit was ever in doubt (timed out with an unknown outcome),
+        // later batches may have changed its keys, so its values are not known to be the latest.
         plan.onCommitted(context, committed.results(), !batch.wasInDoubt());
       }
       succeed(run);
@@ -391,7 +393,7 @@ final class BatchProcessor {
       failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
     } else if (fullQuota != null && fullQuotas.get(fullQuota) != QuotaState.OVERFULL) {
       // The next run checks each job against this quota. If this run already did, the quota becomes
-      // OVERFULL, which makes the check stricter.
+      // OVERFULL, so that jobs that also remove data are no longer exempt.
       fullQuotas = context.fullQuotas.recordRejection(fullQuota, fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.KeyReserved) {
@@ -453,7 +455,7 @@ final class BatchProcessor {
       boolean isDown = EngineErrors.isGroupDown(failed);
       retry(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, failed.group(), failed.message());
     } else if (failed.message().contains(TxnLimits.REWRITE_LIMIT_MESSAGE)) {
-      // The edits and expiry changes would rewrite too many bytes of stored values.
+      // Partial updates and expiry changes would rewrite too many bytes of stored values.
       shrinkOrReject("ERR " + failed.message());
     } else if (size() == 1) {
       if (!failed.isDiskFull() || !attemptWithoutStoringScripts()) {
@@ -468,8 +470,8 @@ final class BatchProcessor {
   }
 
   /**
-   * Retries the batch after a backoff. Once the deadline has passed and cannot be extended, the
-   * batch is split by connection or fails with TRYAGAIN.
+   * Retries the batch after a backoff. Once the deadline has passed, the batch is split by
+   * connection, gets more time if lock contention used it up, or fails with TRYAGAIN.
    *
    * @param group the Raft group that rejected the attempt, or 0 if no particular group did
    */

@@ -101,8 +101,8 @@ final class BatchReader {
    * Creates the reader, and requests the keys that the jobs declare.
    *
    * @param stepExecutor runs the batch's next step on the event loop that owns the batch
-   * @param snapshot whether the first request reads a consistent snapshot, which unlike validation
-   *     cannot starve
+   * @param snapshot whether the first request reads a consistent snapshot. Separate reads must be
+   *     validated afterwards, which may keep failing on frequently written keys
    * @param speculates whether possibly stale cached records may replace reads, to be validated by
    *     the commit
    */
@@ -200,6 +200,7 @@ final class BatchReader {
   }
 
   private void readKeys(Consumer<Outcome> next) {
+    // Serve what pending reads we can from possibly stale cached records.
     if (speculates && reads.speculate(context.speculativeReads, context.nanoTime())) {
       wantsSnapshot = false;
       if (!reads.hasPendingKeys()) {

@@ -328,7 +328,10 @@ final class BatchWorkspace {
     return key;
   }
 
-  /** Records that the reply depends on the key's current state. */
+  /**
+   * Records that the reply depends on the key's current state. A key has a {@code version} only if
+   * this batch has written it.
+   */
   void recordRead(BatchKey key) {
     if (key.version != null) {
       sawUncommitted = true;

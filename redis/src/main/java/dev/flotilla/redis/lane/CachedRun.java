@@ -38,6 +38,7 @@ public final class CachedRun {
       jobs.getLast().seed = random.nextLong();
       command.keys().forEach(key -> keys.add(reads.key(key)));
     }
+    // Fill the read set from the lookup, as a consistent snapshot.
     reads.accept(keys, lookup, true);
     BatchWorkspace workspace = new BatchWorkspace(context, reads, null, jobs, random.nextLong());
     // The tier is the kind of thread that the commands need.
@@ -46,8 +47,8 @@ public final class CachedRun {
     }
     LaneRun run = new LaneRun(workspace, jobs, QuotaChecker.NONE);
     run.run();
-    // A run stops if it meets a changed page or exceeds a limit, and is discarded if it needed data
-    // that the lookup did not provide.
+    // A run stops if a collection's B+tree page has changed or a limit is exceeded, and is
+    // discarded if it needed data that the lookup did not provide.
     if (run.jobsRun < jobs.size() || run.hasStopped() || workspace.isDiscarded()) {
       return null;
     }

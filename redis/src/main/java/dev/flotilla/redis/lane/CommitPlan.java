@@ -187,8 +187,9 @@ final class CommitPlan {
       // because the next commit waits for that.
       long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
       key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
-      // Later batches may run speculatively on the new record instead of reading it, but only if it
-      // is known exactly.
+      // Later batches may run speculatively on the new record instead of reading it, but only if
+      // its value, expiry time and revision are all known here. A key "lacks" a value that the
+      // batch has neither read nor overwritten.
       if (!isLatest
           || !key.needsValidation
           || key.lacksValue()

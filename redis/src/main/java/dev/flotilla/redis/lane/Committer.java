@@ -70,6 +70,9 @@ final class Committer {
         });
   }
 
+  /**
+   * Sends a batch's commit. A batch that had to be executed again never shares a two-phase commit.
+   */
   CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
     // A batch's reservations are released only by a transaction that it does not share.
     if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
@@ -104,6 +107,7 @@ final class Committer {
 
   private boolean maySharePlan(CommitPlan plan) {
     // "Whole user keys" excludes edits of a collection's pages, and internal keys such as scripts.
+    // A plan "validates" if it fails when a key has changed since it was read.
     return plan.ops().size() <= SharedCommit.MAX_OPS / 2
         && plan.writesOnlyWholeUserKeys()
         && !(plan.validates() && context.nanoTime() - sharingSuspendedUntilNanos < 0);

@@ -200,6 +200,7 @@ class DatabaseView implements KeyView {
       return part == null ? requestPart(owner, number) : countBytes(part);
     }
     if (!PageCache.hasStamp(part, stamp)) {
+      // The key changed between the reads of the parent page and this page, so the batch restarts.
       throw StaleRead.INSTANCE;
     }
     return countBytes(part);

@@ -26,9 +26,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The fast path for plain SETs (no option but EX or PX), which sends them from the connection's
- * event loop straight to the router. Each event loop has its own instance, which is confined to
- * that loop.
+ * The fast path for plain SETs (no option but EX or PX), which passes them from the connection's
+ * event loop straight to the router (the component that sends requests to group leaders). Each
+ * event loop has its own instance, which is confined to that loop.
  *
  * <p>A SET whose key another command is using instead becomes a job in a lane (a queue of commands
  * that share keys and run as one batch), so that it cannot starve a batch that has read the key,
@@ -136,8 +136,9 @@ public final class DirectSets {
     }
 
     /**
-     * Stops retrying for clients that disconnected after a long wait, because they have probably
-     * sent their SET again.
+     * Stops retrying for clients that disconnected (ended their input) after a long wait, because
+     * they have probably sent their SET again. One such client stops the whole request, unless an
+     * earlier attempt may have taken effect ({@code inDoubt}).
      */
     @Override
     public boolean mayRetry(boolean inDoubt) {

@@ -97,7 +97,8 @@ public final class FieldReclaimer {
     pollers.keySet().retainAll(slots.groups());
     for (int group : slots.groups()) {
       GroupPoller poller = pollers.computeIfAbsent(group, GroupPoller::new);
-      // A slot migration may have brought in keys that are due.
+      // A new epoch (slot table version) means a slot migration, which may have brought in keys
+      // that are due.
       poller.pollWithin(slots.epoch() == slotTableEpoch ? Long.MAX_VALUE : 0);
     }
     slotTableEpoch = slots.epoch();
@@ -186,6 +187,7 @@ public final class FieldReclaimer {
       }
       ListDueKeys list = ListDueKeys.newBuilder().setFrom(cursor).setLimit(KEYS_PER_PAGE).build();
       LoopFutures.thenAccept(
+          // The router sends the query to the group's leader.
           context.router.execute(
               new KvRequest.ExpiredFieldKeys(group, list),
               ClusterTimeouts.callOptions(context.router)),

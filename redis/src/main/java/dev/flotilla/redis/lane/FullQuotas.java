@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * cannot distinguish, so under a full quota it rejects every commit that may add bytes. For the
  * next second the balancer checks each command against the quota itself and flags its commits as
  * checked. After that it probes the quota by sending an unchecked commit. A quota that rejects even
- * a checked commit is <i>overfull</i>.
+ * a checked commit is <i>overfull</i>, which makes the balancer's check stricter.
  */
 final class FullQuotas {
   private static final long REJECTION_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -30,8 +30,8 @@ final class FullQuotas {
   private record Rejection(QuotaState state, long nanos) {}
 
   /**
-   * Tracks how commands move elements between keys that applications use as task queues. Quota
-   * checks use this to distinguish workers that drain a queue from elements that only circulate.
+   * Tracks how commands move elements between keys that serve as task queues. Moves in a cycle,
+   * such as those of retried tasks, drain no queue, so quota checks let them add only little data.
    */
   final QueueFlows flows;
 

@@ -56,7 +56,8 @@ public final class Job {
   private final Consumer<JobResult> onResult;
 
   /**
-   * The entries that bind each of the {@link #keys} to the job's lane, while the job is in a lane.
+   * The records that assign each of the {@link #keys} to the job's lane, while the job is in a
+   * lane.
    */
   List<Lane.Assignment> assignments = List.of();
 

@@ -72,7 +72,8 @@ final class JobAccess {
     } finally {
       permissions = callerPermissions;
     }
-    // Expiry frees space, which counts towards allowing the commit on a full disk.
+    // Records that the batch frees space. A full disk allows its commit only if no other write adds
+    // data.
     workspace.diskPolicy.recordFieldExpiry();
     trace.recordFieldExpiry(key);
   }

@@ -55,7 +55,13 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   private final Job job;
   private final JobResult result;
+
+  /**
+   * Checks and counts the job's key accesses. Its trace records them for client tracking, keyspace
+   * notifications and hash field expiry.
+   */
   private final JobAccess access;
+
   private final QuotaChecker quotas;
   private @Nullable RandomGenerator random;
 
@@ -87,6 +93,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   Reply run() {
     startNanos = job.isMultiOrScript() ? workspace.context.nanoTime() : 0;
     Map<ByteString, Long> watched = job.watched;
+    // Only a MULTI has a map of watched keys, which may be empty.
     if (watched == null) {
       return run(job.commands.getFirst());
     }
@@ -163,10 +170,12 @@ final class JobContext extends DatabaseView implements CommandContext {
     if (handler == null) {
       return Reply.error("ERR the command '" + spec.name() + "' cannot be used here");
     }
+    // Only read-only commands count towards Redis's keyspace hits and misses.
     access.countsLookups = spec.has(CommandFlag.READONLY) && !spec.has(CommandFlag.RUNS_SCRIPT);
     // Track whether the batch frees space, and may therefore commit on a full disk.
     workspace.diskPolicy.recordCommand(spec, inScript);
     WriteBuffer.Savepoint start = workspace.writes.savepoint();
+    // The workspace returns whether a command that misses may block until the data is read.
     boolean waits = workspace.beginCommand() && !spec.has(CommandFlag.RUNS_SCRIPT);
     Reply reply =
         waits

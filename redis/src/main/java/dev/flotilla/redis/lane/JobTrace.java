@@ -138,6 +138,7 @@ final class JobTrace {
   void end(CommandSpec spec, List<ByteString> arguments, int database) {
     expiries.forEach(this::add);
     CommandTrait.Notifies notification = spec.notifies();
+    // "Always" means that the command's first key, if it exists, gets the event even if unchanged.
     BatchKey first =
         notification != null && notification.always()
             ? workspace.reads.key(RedisKeys.of(database, spec.keys(arguments).getFirst()))
@@ -222,7 +223,8 @@ final class JobTrace {
     }
     Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
     // A continuous export of changes to another server uses the note to distinguish field expiry
-    // from client writes, so the note must then list all events.
+    // from client writes, so the note must then list all events. That is impossible for a key that
+    // a job without a trace has also written.
     boolean hasExpiry =
         traces.stream()
             .anyMatch(trace -> trace.hasExpiredFields || trace.job.source.reclaimsExpiredFields);

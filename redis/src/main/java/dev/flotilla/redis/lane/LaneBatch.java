@@ -19,11 +19,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * A batch of jobs (Redis commands or MULTI blocks) that commit together, and the resources they
  * occupy: their lane (the queue of jobs that share keys or connections), memory and key
- * reservations. A batch that takes too long <i>stalls</i>: its lane proceeds without it, and the
- * batch blocks only the later jobs of certain keys and connections.
+ * reservations. A batch that takes too long <i>stalls</i>: its lane proceeds without it, and defers
+ * only the later jobs of certain keys and connections. A {@link Lane.Assignment} represents one key
+ * or connection ({@link JobSource}) in the lane.
  *
- * <p>A batch is also the retry policy of its requests. The router consults the policy from other
- * threads, so the list of jobs is copy-on-write.
+ * <p>A batch is also the retry policy of its requests. The router, which sends them to the groups'
+ * leaders, consults the policy from other threads, so the list of jobs is copy-on-write.
  */
 final class LaneBatch implements RetryPolicy {
   private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -126,8 +127,9 @@ final class LaneBatch implements RetryPolicy {
   }
 
   /**
-   * Fails and removes the cancelled jobs, together with the later jobs of their connections.
-   * Returns false if no job is cancelled.
+   * Fails and removes the cancelled jobs, such as blocking commands whose clients have
+   * disconnected, together with the later jobs of their connections. Returns false if no job is
+   * cancelled.
    */
   boolean dropCancelled() {
     boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
@@ -150,7 +152,10 @@ final class LaneBatch implements RetryPolicy {
     return true;
   }
 
-  /** Releases the batch's resources, and delivers the results of its jobs. */
+  /**
+   * Releases the batch's resources, reports any limits that its jobs have exceeded to the metrics,
+   * and delivers their results.
+   */
   void end() {
     long now = context.nanoTime();
     List<Job> finished = jobs;
@@ -290,9 +295,9 @@ final class LaneBatch implements RetryPolicy {
   }
 
   /**
-   * Returns whether to keep waiting for an in-doubt commit. If one job waits, all do: after a
-   * TIMEOUT their clients would write again, and a later retry of this commit could overwrite those
-   * writes.
+   * Returns whether to keep waiting for an in-doubt commit, as MULTI blocks and blocking commands
+   * do. If one job waits, all do: after a TIMEOUT their clients would write again, and a later
+   * retry of this commit could overwrite those writes.
    */
   @Override
   public boolean awaitsOutcome() {

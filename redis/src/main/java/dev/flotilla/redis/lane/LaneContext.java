@@ -43,7 +43,9 @@ public final class LaneContext {
    */
   private static final long PAGE_CACHE_BYTES = 32 << 20;
 
+  /** Sends requests to the groups' leaders, and caches the cluster's metadata (layout). */
   final KvService router;
+
   final CommandTable table;
   final IntSupplier maxValueBytes;
   final LargeJobOptions largeJobOptions;

@@ -101,6 +101,7 @@ final class LaneRun {
       result.reply = handleFailure(e);
     }
     if (access.scriptReads != null) {
+      // Keep the keys from which a script read the most bytes.
       result.scriptReads = access.scriptReads.largest();
     }
     workspace.endJob(job);
@@ -132,6 +133,8 @@ final class LaneRun {
     CommitPlan plan =
         new CommitPlan(
             workspace.reads, contendedKey, pubSubWrites(), encodedKeyEvents(), freesSpace());
+    // Flag the writes that this run allowed despite a full storage quota, so that their groups
+    // accept them.
     quotas.markChecked(plan.ops(), context.router.layout().level());
     return plan;
   }

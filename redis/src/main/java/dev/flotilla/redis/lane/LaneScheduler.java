@@ -41,6 +41,7 @@ public final class LaneScheduler {
    *     null
    */
   public void add(Job job, @Nullable CompletableFuture<?> prerequisite) {
+    // The seed gives a command such as SPOP the same random numbers in each retry.
     job.seed = context.random.nextLong();
     Lane lane = lanes.assign(job);
     lane.add(job);
@@ -52,6 +53,8 @@ public final class LaneScheduler {
           context.environment.loop(),
           _ -> {
             job.awaitsPrerequisite = false;
+            // Requeue the jobs that were skipped while waiting. If the lane has been merged into
+            // another, current() returns that one.
             lane.current().requeueDeferred();
             lanes.scheduleIfReady(lane.current());
           });

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Assigns jobs (Redis commands or MULTI blocks) to lanes, the queues from which they run in
  * batches. A job joins the lane of its connection and its keys, and if these are different lanes,
- * the lanes are merged. Lanes provide ordering and avoid conflicts, but isolation comes from the
- * validation at commit.
+ * the lanes are merged; {@link Lane#current} returns the surviving lane. Lanes provide ordering and
+ * avoid conflicts, but isolation comes from the optimistic validation at commit.
  */
 final class Lanes {
   private static final int MIN_CLIENTS_TO_LINGER = 4;
@@ -65,9 +65,9 @@ final class Lanes {
   }
 
   /**
-   * Creates a lane for the job. The lane inherits the recent conflicts of the job's keys, because a
-   * lane is discarded whenever it becomes empty. The cache of speculative (possibly stale) reads
-   * remembers those conflicts.
+   * Creates a lane for the job. After a commit conflict, a lane briefly reserves the keys that it
+   * reads. Empty lanes are discarded, so a new lane takes its keys' last conflict from the cache of
+   * speculative (possibly stale) reads.
    */
   private Lane newLane(Job job) {
     Lane lane = new Lane();

@@ -74,6 +74,7 @@ final class LargeCommit {
 
   private void add(BatchKey key, BatchKey.Version version, @Nullable ByteString encodedEvents) {
     Command op = CommitPlan.operationWithoutEdits(key, encodedEvents);
+    // A Check writes nothing: the key was absent before the job, and is absent after it.
     if (op.hasCheck()) {
       return;
     }
@@ -105,7 +106,8 @@ final class LargeCommit {
 
   /**
    * Returns the Put that identifies the key of a staged page. Pages are stored as parts (numbered
-   * sub-records) of their key.
+   * sub-records) of their key. Like every write here, it is exempt from the group's full-disk check
+   * if the job frees space, and from quota checks that the balancer has already made.
    */
   private Command template(BatchKey key) {
     Put whole = CommitPlan.operationWithoutEdits(key, null).getPut();
@@ -122,7 +124,8 @@ final class LargeCommit {
   /**
    * Adds a write to a Pub/Sub message log: a head key that subscribers watch, and further keys for
    * the remaining chunks of a large value. Subscribers need all chunks in one Raft log entry, which
-   * only the Commit request guarantees. Other writes are therefore limited to one chunk.
+   * only the Commit request guarantees. The logs of sharded channels in other slots are written
+   * outside that request, and are therefore limited to one chunk.
    */
   private void addMessages(Command put) {
     ByteString name = put.getPut().getKey();

@@ -127,7 +127,10 @@ final class LargeJob {
     return !fullQuotas.equals(before);
   }
 
-  /** A single attempt to execute and commit the job. */
+  /**
+   * A single attempt to execute and commit the job. The router sends its requests to the groups'
+   * leaders.
+   */
   private final class JobAttempt {
     private final long attemptStartNanos = context.nanoTime();
     private final LargeAttempt attempt =
@@ -213,6 +216,7 @@ final class LargeJob {
       if (run.sawStalePage) {
         throw AttemptFailure.locksLost();
       }
+      // A run is discarded if it needed a record that had not been read yet.
       if (!run.workspace.isDiscarded()) {
         LargeCommit writes = new LargeCommit(attempt, run);
         commit = markOverfilledQuotas(writes) ? null : writes;

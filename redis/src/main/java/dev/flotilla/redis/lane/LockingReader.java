@@ -62,6 +62,8 @@ final class LockingReader {
     if (argumentBytes + (long) keyBytes * job.keys.size() > job.largeJobMemoryLimit) {
       throw LargeJobMemory.limitExceeded(job.largeJobMemoryLimit);
     }
+    // Keep only the values that a command requests, so that a DEL of many keys needs memory only
+    // for their names.
     reads.dropUnwantedValues();
     reads.requestDeclaredKeys(job);
   }
@@ -99,6 +101,7 @@ final class LockingReader {
       return attempt
           .read(reads.nextRequest(Levels.V0_6, MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
           .thenApply(results -> {
+            // Storing the results fails if a key has changed since an earlier read.
             if (!reads.accept(results, false)) {
               throw AttemptFailure.locksLost();
             }
@@ -156,6 +159,7 @@ final class LockingReader {
     context.environment.workers().await(ended);
     failure = ended.resultNow().orElse(failure);
     if (failure != null) {
+      // Abort the running command. The cause is in the field "failure".
       throw NotReadYet.INSTANCE;
     }
   }

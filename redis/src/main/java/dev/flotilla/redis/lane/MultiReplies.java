@@ -22,8 +22,9 @@ public final class MultiReplies {
   static final String TOO_LARGE = "ERR " + LIMIT_MESSAGE;
 
   /**
-   * The error that replaces an oversized reply of a command that is executed only after the MULTI's
-   * writes have committed, when the MULTI can no longer fail as a whole.
+   * The error that replaces an oversized reply of a command that the connection itself executes,
+   * such as AUTH. Such commands run after the MULTI's writes have committed, when the MULTI can no
+   * longer fail as a whole.
    */
   public static final Reply DROPPED = Reply.error("ERR the command has run, but " + LIMIT_MESSAGE);
 

@@ -97,8 +97,8 @@ final class QuotaChecker {
             growth.add(prefix, key.name, itemOf(key, before), unread, itemOf(key, key.version));
           }
         });
-    // The "flows" record between which keys earlier jobs have moved elements. They distinguish
-    // moves that drain an application's work queue from moves in a cycle.
+    // The "flows" record between which keys earlier jobs have moved elements. A job that drains a
+    // work queue may add data, but one that moves elements in a cycle could do so forever.
     ByteString rejectingQuota = growth.rejectingQuota(workspace.context.fullQuotas.flows);
     if (rejectingQuota != null) {
       rejectedJobs.merge(rejectingQuota, 1, Integer::sum);
@@ -137,8 +137,9 @@ final class QuotaChecker {
     if (!fullQuotas.isEmpty()) {
       ops.replaceAll(op -> {
         ByteString prefix = fullQuotaPrefixOf(CommandOperation.of(op).key(op));
-        // The group rejects a lenient operation if the quota is overfull by then, because this
-        // check may have allowed growth in exchange for a removal.
+        // Under a quota that is full but not overfull, the check is lenient: it allows growth in
+        // exchange for a removal. The group rejects such an operation if the quota is overfull by
+        // then.
         boolean lenient =
             level >= Levels.V0_6 && prefix != null && fullQuotas.get(prefix) == QuotaState.FULL;
         return prefix == null

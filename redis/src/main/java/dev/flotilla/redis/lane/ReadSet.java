@@ -278,7 +278,8 @@ final class ReadSet {
 
   /**
    * Returns the pending keys if a single linearizable lookup in the balancer's read cache can serve
-   * them all, and otherwise null. Keys that are already loaded need only the clock.
+   * them all, and otherwise null. A key that is already loaded is looked up only to obtain its
+   * group's clock.
    */
   @Nullable List<BatchKey> cacheablePendingKeys() {
     return pendingKeys.size() <= Lookup.MAX_KEYS

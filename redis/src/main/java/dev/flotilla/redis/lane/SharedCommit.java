@@ -106,7 +106,8 @@ final class SharedCommit implements RetryPolicy {
    */
   void sendTransaction(LaneContext context, Runnable onNotCommitted) {
     failsFast = members.size() > 1;
-    // An "ordered" transaction is sent without being queued in the router. A batch may reserve
+    // An "ordered" transaction is already ordered by its caller, so the router (the balancer's
+    // client for the groups) does not queue it behind others on the same keys. A batch may reserve
     // contended keys to keep younger batches from writing them, and the transaction uses the first
     // batch's reservations.
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);

@@ -78,7 +78,8 @@ final class SpeculativeReads {
       return;
     }
     // The value of a hash with expiring fields begins with a header that summarizes their expiry
-    // times.
+    // times; replaceIn updates that header. Such a key expires by its own TTL or with its last
+    // field, whichever comes first.
     FieldExpiry fields = item == null ? null : item.fieldExpiry();
     cache.putSpeculative(
         key.name,

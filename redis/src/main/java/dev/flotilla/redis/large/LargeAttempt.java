@@ -92,6 +92,7 @@ public final class LargeAttempt {
   /**
    * Creates an attempt.
    *
+   * @param router sends each step to the leader of the group that owns its slot
    * @param stepRecords the maximum number of records in one request
    * @param startMillis the start time of the transaction's first attempt
    */
@@ -187,6 +188,7 @@ public final class LargeAttempt {
 
   private StepRequest request(LargeStep.Builder step, int slot) {
     requireLocks();
+    // The last argument says whether the response may be large.
     return StepRequest.of(Command.newBuilder().setLargeStep(step), slot, false);
   }
 

@@ -35,7 +35,9 @@ abstract class StepDelivery<T> {
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /** Sends each step to the leader of the group that owns its slot. */
   private final KvService router;
+
   private final EngineEnvironment environment;
   private final int maxRecordsPerStep;
   private final CompletableFuture<Boolean> done = new CompletableFuture<>();

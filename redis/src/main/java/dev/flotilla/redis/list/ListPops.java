@@ -137,6 +137,7 @@ final class ListPops {
     static final Ends RIGHT_TO_LEFT = new Ends(true, false);
 
     static Ends parse(List<ByteString> arguments) {
+      // isEnd() is false for LEFT and true for RIGHT, and rejects any other argument.
       return new Ends(
           Pops.isEnd(arguments.get(3), LEFT, RIGHT), Pops.isEnd(arguments.get(4), LEFT, RIGHT));
     }

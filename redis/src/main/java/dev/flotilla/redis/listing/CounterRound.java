@@ -19,10 +19,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * Reads the key counters of all Raft groups in one scatter-gather round. The router's layout holds
- * the slot table. All responses must belong to the same epoch (version) of the slot table, so that
- * a migrating slot is counted exactly once. The result is not a snapshot, because each group
- * responds at a different instant. This class is thread-safe.
+ * Reads the key counters of all Raft groups in one scatter-gather round. The router sends each
+ * request to its group's leader, and its layout holds the slot table. All responses must belong to
+ * the same epoch (version) of the slot table, so that a migrating slot is counted exactly once. The
+ * result is not a snapshot, because each group responds at a different instant. This class is
+ * thread-safe.
  */
 final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   /**
@@ -54,8 +55,8 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
 
   /**
    * Starts a round. The result's responses are of type {@link KvAnswer.KeyCounts}. A failure is
-   * either a {@link KvAnswer.Failed}, or the response of a group whose counters are currently
-   * unusable.
+   * either a {@link KvAnswer.Failed}, or the response of a group that is still building its
+   * counters or could not count all its expired keys.
    */
   static CompletableFuture<EpochRound.Result<KvAnswer>> run(
       KvService router, RouterEnvironment environment, CountKeyspace query) {

@@ -180,7 +180,9 @@ public final class DatabaseListing {
     }
   }
 
+  /** Sends each request to its group's leader. */
   private final KvService router;
+
   private final RouterEnvironment environment;
   private final MergingScan scan;
   private final RangeDelete deletes;
@@ -405,6 +407,7 @@ public final class DatabaseListing {
         return;
       }
       if (progress.remaining() != null) {
+        // Delete one page of keys, and meanwhile list the next.
         then(deletes.stepAndPrefetch(progress, options(retryPolicy)), done, this::continueAfter);
       } else if (ranges.hasNext()) {
         continueAfter(new RangeDelete.Progress(progress.deleted(), ranges.next()));

@@ -26,7 +26,9 @@ public final class KeyspaceStatistics {
    */
   private static final long MAX_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  /** Sends each request to its group's leader. */
   private final KvService router;
+
   private final RouterEnvironment environment;
 
   /**

@@ -57,7 +57,7 @@ final class LockWaitPolicy implements RetryPolicy {
   }
 
   /**
-   * Returns whether the router may make another attempt at a request.
+   * Returns whether another attempt at a request is allowed.
    *
    * @param inDoubt whether an earlier attempt may have taken effect
    */

@@ -37,7 +37,9 @@ final class ScanCursors {
   private static final int RANDOM_BITS = 33;
   private static final Duration LIFETIME = Duration.ofHours(1);
 
+  /** Sends each request to the leader of its key's group. */
   private final KvService router;
+
   private final RouterEnvironment environment;
 
   /** The cursors of each user, ordered by the time of the user's latest cursor. */

@@ -64,6 +64,7 @@ final class ContextHost implements ScriptHost {
     return Math.min(context.dataBytes(), exchangedBytes + context.bytesTouched() - bytesBefore);
   }
 
+  /** Returns whether the user may run the command, or null if there is no such command. */
   @Override
   public @Nullable Boolean permits(List<ByteString> command) {
     return context.permits(command);

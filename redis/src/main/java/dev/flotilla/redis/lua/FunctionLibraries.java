@@ -29,7 +29,8 @@ public final class FunctionLibraries {
   /**
    * Returns the sources of all libraries, sorted by library name.
    *
-   * @param key the catalog's key ({@link RedisKeys#FUNCTIONS}), as the view names it
+   * @param key the catalog's key: {@link RedisKeys#FUNCTIONS}, after the prefix {@link
+   *     RedisKeys#ROOT} unless the view adds that
    */
   public static List<ByteString> sources(KeyView view, ByteString key) {
     return FunctionCatalog.open(view, key).libraries().values().stream()
@@ -46,7 +47,7 @@ public final class FunctionLibraries {
    * Stores a library as FUNCTION LOAD REPLACE does, and returns its name. The cluster's feature
    * level (its format version) must be at least 6.
    *
-   * @param key the catalog's key ({@link RedisKeys#FUNCTIONS}), as the view names it
+   * @param key the catalog's key, as for {@link #sources}
    * @throws CommandError if the library is invalid, conflicts with another library, or exceeds the
    *     limits
    */

@@ -30,7 +30,9 @@ record LuaLibrary(ByteString source, LuaCode code) {
     String text = ScriptText.of(source);
     String lua = text.substring(Math.max(0, text.indexOf('\n')));
     try {
-      // Copy the source, so as not to retain a larger buffer of which it may be a slice.
+      // Copy the source, so as not to retain a larger buffer of which it may be a slice. The budget
+      // limits the compiler's CPU and memory; its argument is not a limit, but the last object ID
+      // in use.
       return new LuaLibrary(
           ScriptText.bytes(text), LuaCompiler.compile(lua, "@user_function", new LuaBudget(0)));
     } catch (LuaError e) {

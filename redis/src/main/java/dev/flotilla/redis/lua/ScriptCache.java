@@ -27,7 +27,8 @@ final class ScriptCache<T> {
     volatile @Nullable ByteString generation;
 
     /**
-     * The time, per user, until which the script may run without its stored record being checked.
+     * The time, per user, until which the script may run without checking that it is still stored
+     * in the cluster.
      */
     final Map<String, Long> trustedUntil = new ConcurrentHashMap<>();
 

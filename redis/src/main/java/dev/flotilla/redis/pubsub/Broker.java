@@ -38,6 +38,7 @@ public final class Broker {
   /**
    * Creates a broker.
    *
+   * @param router sends requests to the leaders of their keys' groups
    * @param keys the key range that covers all Redis databases
    */
   public Broker(

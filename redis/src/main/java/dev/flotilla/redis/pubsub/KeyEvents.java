@@ -60,6 +60,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
   }
 
   private void applySetting() {
+    // NOTES selects all changes with their notes, and REMOVALS only deletes and expiries.
     watch.setFilter(setting.flags().needsNotes() ? EventFilter.NOTES : EventFilter.REMOVALS);
     if (!waiting.isEmpty()) {
       ensureWatching();
@@ -180,6 +181,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
 
   @Override
   public void onInterrupted() {
+    // Visit the subscribers of ordinary channels and patterns, but not of sharded channels.
     for (Subscriber subscriber : subscriptions.all(false)) {
       if (subscriber.topics().stream().anyMatch(KeyEvents::canMatch)) {
         subscriber.disconnectForMissedMessages();

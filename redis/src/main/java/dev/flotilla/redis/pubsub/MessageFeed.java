@@ -30,7 +30,9 @@ final class MessageFeed implements OnDemandWatch.Listener {
     }
   }
 
+  /** Sends requests to the leaders of their keys' groups. */
   private final KvService router;
+
   private final TaskLoop loop;
   private final Subscriptions subscriptions;
   private final boolean isSharded;
@@ -116,6 +118,7 @@ final class MessageFeed implements OnDemandWatch.Listener {
         active.stream().flatMap(caller -> caller.heads.stream()).distinct().toList();
     List<Command> reads = heads.stream().map(MessageFeed::revisionRead).toList();
     loop.whenDone(
+        // The read is atomic only within each group.
         router.execute(KvRequest.Txn.perGroupRead(reads, null), CallOptions.DEFAULT),
         (answer, _) -> {
           reading = false;

@@ -34,11 +34,16 @@ public final class NotificationSetting {
    */
   private static final long PROPAGATION_NANOS = TimeUnit.MILLISECONDS.toNanos(1_200);
 
+  /** Sends each request to its group's leader. */
   private final KvService router;
+
   private final TaskLoop loop;
   private Runnable changeListener = () -> {};
 
-  /** The stored flags, or null if the setting is unset. */
+  /**
+   * The stored flags, or null if the setting is unset. In that case the defaults {@link
+   * EventFlags#UNSET} apply, and clients are shown {@link EventFlags#UNSET_TEXT}.
+   */
   private volatile @Nullable EventFlags stored;
 
   private volatile boolean wantsKeyspaceEvents;

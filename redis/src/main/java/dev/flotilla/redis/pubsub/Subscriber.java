@@ -214,6 +214,8 @@ public final class Subscriber {
    * Waits for the broker to catch up, which costs a read from the cluster. Commands that arrived
    * together share one read: Celery pipelines hundreds of them, and would miss a task result if its
    * SUBSCRIBE had to wait for one read per command.
+   *
+   * @param withKeyEvents whether to catch up on keyspace notifications too
    */
   private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> callback) {
     if (changing.getFirst().isSharded()) {

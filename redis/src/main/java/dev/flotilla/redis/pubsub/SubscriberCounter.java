@@ -43,7 +43,9 @@ public final class SubscriberCounter {
   private static final CallOptions CALL_OPTIONS =
       new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
+  /** Sends each request to its group's leader. */
   private final KvService router;
+
   private final TaskLoop loop;
   private final Subscriptions local;
   private final MergingScan scan;

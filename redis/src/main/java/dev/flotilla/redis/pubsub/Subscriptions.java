@@ -196,6 +196,7 @@ final class Subscriptions implements Channels {
       @Nullable ByteString revealedKey,
       List<Reply> items) {
     Reply push = new Reply.Push(items);
+    // Permissions are granted on keys, so a pseudo-key represents the channel.
     ByteString permissionKey = MessageLog.permissionKey(channel);
     for (Subscriber subscriber : List.copyOf(subscriberSet.subscribers)) {
       subscriber.receive(push, permissionKey, revealedKey);

@@ -46,6 +46,8 @@ final class RdbStreamReader {
     require(header.lastId().compareTo(last) >= 0, "a stream's last id is below an entry");
     require(header.entriesAdded() >= 0, "a stream has counted too many entries");
     for (long left = in.length(); left > 0; left--) {
+      // The function counts the entries ever added up to an ID, for a consumer group's
+      // entries-read.
       new RdbGroupReader(in, rdbType, out).read(id -> header.entriesUpTo(id, length, first));
     }
     if (rdbType >= RdbCodes.STREAM_LISTPACKS_4) {

@@ -179,6 +179,7 @@ final class RdbValueReader {
     };
   }
 
+  /** Parses a score with the lenient rules that Redis applies to the bounds of a score range. */
   private double score(ByteString text) {
     return requireNotNaN(
         text.size() > MAX_SCORE_BYTES ? Double.NaN : Floats.parseBound(text).orElse(Double.NaN));

@@ -1,6 +1,9 @@
 package dev.flotilla.redis.rdb;
 
-/** Skips the RDB content that Flotilla cannot store: module values, key metadata and arrays. */
+/**
+ * Skips the RDB content that Flotilla cannot store: module values, key metadata and arrays. A
+ * string is skipped by reading it with a size limit of 0.
+ */
 final class UnsupportedValues {
   private static final String MODULE_NAME_CHARSET =
       "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";

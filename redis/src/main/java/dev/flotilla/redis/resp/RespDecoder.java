@@ -410,6 +410,7 @@ public final class RespDecoder {
 
   private Decoded endCommand(List<ByteString> command, int heapBytes) {
     clearArguments();
+    // Reject HTTP, because a web page can make a browser send Redis commands in a request body.
     boolean http =
         equalsIgnoreCase(command.getFirst(), "post")
             || equalsIgnoreCase(command.getFirst(), "host:");

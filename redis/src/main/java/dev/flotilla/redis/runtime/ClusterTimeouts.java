@@ -5,8 +5,9 @@ import dev.flotilla.client.routing.request.KvService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The timeouts for the requests that Redis commands send to the cluster. The timeouts grow with the
- * round-trip time to distant nodes.
+ * The timeouts for the requests that Redis commands send through the router (the client that
+ * forwards each request to its group's leader). The timeouts grow with the round-trip time to
+ * distant nodes.
  */
 public final class ClusterTimeouts {
   private static final long BASE_TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -21,7 +22,7 @@ public final class ClusterTimeouts {
 
   /**
    * Returns how long a command may wait for a leader. Commands of several connections can run as
-   * one batch, so this also bounds the wait for the other commands' keys.
+   * one batch, so a command may also wait this long for a group that only another command needs.
    */
   public static long timeoutNanos(KvService router) {
     return BASE_TIMEOUT_NANOS + latencyAllowanceNanos(router);

@@ -10,7 +10,8 @@ import java.util.function.Supplier;
 /**
  * The clocks, randomness, threads and watches used by the engine that executes Redis commands.
  *
- * @param router the request router's monotonic clock, timer and random generator
+ * @param router the monotonic clock, timer and random generator of the router, which sends requests
+ *     to group leaders
  * @param wallMillis the wall clock in epoch milliseconds, which decides across balancers which
  *     batch of commands is older, and so takes priority when both need the same key
  * @param loop the engine loop: the one event loop that owns command batches, blocked clients and

@@ -35,8 +35,9 @@ public final class Mailbox implements Executor {
   }
 
   /**
-   * Sends the message without waiting for the end of the loop iteration, so that it arrives before
-   * any message that a client's next command causes, even from another loop.
+   * Sends the message without waiting for the end of the loop iteration. A message that unblocks or
+   * unsubscribes a client thus arrives before any that a later command causes, even from another
+   * loop.
    */
   public void executeAndFlush(Runnable message) {
     messages.add(message);

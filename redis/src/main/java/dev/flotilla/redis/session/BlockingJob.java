@@ -26,8 +26,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job that the
  * balancer's read cache can usually serve, and that shares no lane with the writers of its keys.
- * {@link IdlePops} lets most pops skip even the probe, by joining a group of equivalent pops that
- * are already blocked.
+ * Pops are <i>equivalent</i> if they have the same arguments, apart from the order of the keys. If
+ * equivalent pops are already blocked, the keys are probably empty, so a new pop skips even the
+ * probe and joins their group in {@link IdlePops}.
  */
 final class BlockingJob implements Waiter.Command {
   static final Reply UNBLOCKED = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");

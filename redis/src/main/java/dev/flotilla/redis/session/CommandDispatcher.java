@@ -32,8 +32,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Routes each started command of one connection to where it runs, and records its reply in the
  * {@link CommandQueue}. Reads go to this event loop's cache, and a single plain SET goes directly
- * to the router. Everything else is sent as a {@link Job} to the engine loop, the event loop that
- * owns the lanes (queues of commands that share keys and run as one batch).
+ * to its group's leader. Everything else is sent as a {@link Job} to the engine loop, the event
+ * loop that owns the lanes (queues of commands that share keys and run as one batch).
  */
 final class CommandDispatcher {
   private final SessionContext context;
@@ -188,11 +188,14 @@ final class CommandDispatcher {
     CommandOutcome outcome =
         isResultReply ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
     // The error LOADING makes Celery and RQ workers reconnect, whereas TRYAGAIN makes them exit.
+    // They then resend the pipeline, so shouldReconnect requires that none of its commands has
+    // accessed a key (see recordKeyAccess).
     boolean loading =
         outcome == CommandOutcome.GROUP_DOWN
             && queue.size() == 1
             && queue.pipeline.shouldReconnect(sentAlone);
-    // The client may resend its pipeline, so the rest of that pipeline must fail too.
+    // After a transient failure the client may resend its pipeline, so the rest of that pipeline
+    // must fail too.
     if (isResultReply && result.endsPipeline(source)) {
       queue.pipeline.refuse();
     }
@@ -259,7 +262,8 @@ final class CommandDispatcher {
     BlockingJob job =
         new BlockingJob(context, source, permissions, call, database, onBlocked, onReply);
     boolean likelyToBlock = expectsToBlock;
-    // The signature identifies equivalent pops, which can share one read of their keys.
+    // A pop can block without reading its keys if one with the same signature (keys and other
+    // arguments) is already blocked.
     IdlePops.Signature signature = IdlePops.Signature.of(call);
     blocking = job;
     context.link().toEngine().execute(() -> job.start(likelyToBlock, signature));

@@ -129,8 +129,8 @@ final class CommandQueue {
   void complete(PendingCommand command, Reply reply, CommandOutcome outcome) {
     command.reply = reply;
     command.outcome = outcome;
-    // After a transient error the client may resend its whole pipeline, so the rest of it must fail
-    // too.
+    // After a transient error the client may resend its whole pipeline, so the remaining commands
+    // must fail too, or they would run twice.
     if (outcome.isTransientFailure()) {
       pipeline.refuse();
     }

@@ -121,6 +121,7 @@ public final class IdlePops {
             scheduleConfirmation();
           };
       Job probe = new Job(new JobSource(), List.of(command), database, null, onResult);
+      // The arguments of blocking() mark the job as a probe that has not blocked before.
       lanes.add(probe.blocking(true, false), null);
     }
   }

@@ -307,8 +307,10 @@ public final class RedisSession {
   }
 
   /**
-   * Delays the command or disconnects, if the client could not cope with a transient error. Returns
-   * whether the error must be suppressed.
+   * Withholds a transient error from a blocking command, a MULTI or a subscription change, because
+   * it would make task queue workers exit and subscribers stop listening. The command is retried
+   * for a limited time, after which a subscriber is disconnected. Returns whether the error is
+   * withheld.
    */
   private boolean trySuppressError(PendingCommand command, CommandSpec spec, Reply error) {
     if (!EngineErrors.isTransient(error) || queue.pipeline.mustRefuse(spec)) {

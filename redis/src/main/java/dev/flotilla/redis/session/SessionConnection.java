@@ -15,8 +15,8 @@ import org.jspecify.annotations.Nullable;
  */
 public interface SessionConnection {
   /**
-   * Applies admission control. Called before each command starts or is queued in a MULTI, and
-   * possibly again after returning TRYAGAIN.
+   * Applies admission control. Called before each command starts or is queued in a MULTI, and again
+   * if the session delays the command instead of passing a TRYAGAIN error on to the client.
    *
    * @return null to admit the command, or the error to reply with
    */

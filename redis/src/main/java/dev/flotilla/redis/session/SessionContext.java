@@ -26,11 +26,12 @@ import java.util.function.Supplier;
  * @param largeMemory the balancer-wide memory budget for large commands and replies
  * @param events the metrics listener
  * @param reads serves read-only commands from this event loop's cache
- * @param directSets sends plain SET commands directly to the router
+ * @param directSets sends plain SET commands to their groups' leaders, bypassing the lanes
  * @param lanes schedules the lanes: queues of commands that share keys and run as one batch
  * @param listing lists and deletes the keys of whole databases
  * @param waiters the wait queues of blocked commands
- * @param idlePops lets equivalent blocking pops share their reads
+ * @param idlePops lets a command such as BRPOP block without first reading its keys, if one with
+ *     the same keys and options is already blocked
  * @param broker the pub/sub broker
  * @param trackedKeys the tracking table of CLIENT TRACKING
  */

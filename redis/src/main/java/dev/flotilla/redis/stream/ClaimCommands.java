@@ -93,6 +93,7 @@ final class ClaimCommands {
       claimed.add(onlyIds ? StreamIds.reply(entry.id()) : replyBuilder.entry(entry));
     }
 
+    /** Saves the stream, and updates the consumer's active time if it has claimed an entry. */
     void save(OpenConsumerGroup group, Consumer consumer) {
       group.save(consumer, claimed.isEmpty() ? Delivery.NOTHING : Delivery.PENDING_ENTRIES, now);
     }

@@ -68,6 +68,10 @@ final class EntryDeletions {
     this.stream = TreeStream.open(context, key);
   }
 
+  /**
+   * Registers each command with its syntax, Redis arity and key position ({@code FIRST}: the first
+   * argument).
+   */
   static void register(CommandTable.Builder table) {
     table
         .add(

@@ -34,6 +34,7 @@ public final class StreamCommands {
 
   private StreamCommands() {}
 
+  /** Adds each command with its syntax, Redis arity and key position ({@code FIRST} argument). */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.STREAM)

@@ -96,6 +96,8 @@ final class StreamReads {
     StreamReplyBuilder replyBuilder = new StreamReplyBuilder(context.limits());
     for (int i = 0; i < keys.size(); i++) {
       ByteString key = keys.get(i);
+      // A key of another type is an error before the command has blocked, and counts as absent
+      // afterwards.
       TreeStream stream =
           Pops.isPresent(context, key, KeyType.STREAM) ? TreeStream.open(context, key) : null;
       Id last = StreamHeader.decode(stream == null ? ByteString.EMPTY : stream.header()).lastId();

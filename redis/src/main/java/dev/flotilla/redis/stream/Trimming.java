@@ -84,7 +84,8 @@ final class Trimming {
       }
       count = limit == 0 ? count : Math.min(count, limit == NOT_GIVEN ? DEFAULT_LIMIT : limit);
       // Only whole blocks are removed, so most XADDs to a capped stream do not rewrite its first
-      // B+tree pages. As in Redis, the policies that examine each entry are an exception.
+      // B+tree pages. As in Redis, ACKED and DELREF are exceptions: they look up each entry in the
+      // consumer groups.
       boolean inBlocks = policy == null || policy == Policy.KEEPREF;
       if (inBlocks && count > 0 && count < stream.size() && !stream.hasMissingPages()) {
         count = stream.startOfBlock(count, entriesAdded);

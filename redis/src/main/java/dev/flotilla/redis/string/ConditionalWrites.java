@@ -29,6 +29,10 @@ import java.util.List;
 public final class ConditionalWrites {
   private ConditionalWrites() {}
 
+  /**
+   * Adds the commands. {@code FIRST} means that the first argument is the only key, and {@code
+   * READS_STRINGS} makes the balancer prefetch even large values.
+   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.STRING)

@@ -106,8 +106,8 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
           MAX_DELAY_NANOS,
           () -> {
             if (!begun.isDone()) {
-              // The client proceeds without a live watch, and may fill its cache through other
-              // connections.
+              // CLIENT TRACKING returns without a live watch. The client may cache what it reads,
+              // even on other connections, so its cache is invalidated once the watch is live.
               mayMissChanges = true;
               lastGapClock = clock.incrementAndGet();
               begun.complete(false);

@@ -30,7 +30,10 @@ public final class GroupConsumers {
     }
   }
 
-  /** The trees of all consumer groups of the stream. Each key begins with its group's number. */
+  /**
+   * The trees of all consumer groups of the stream. Each key begins with its group's number: {@code
+   * key(bytes, number)} encodes the number followed by the bytes.
+   */
   private final StreamGroups trees;
 
   private final long group;

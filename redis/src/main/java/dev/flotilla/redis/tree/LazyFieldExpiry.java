@@ -71,6 +71,7 @@ public final class LazyFieldExpiry {
     if (fields.isInRoot()) {
       fields.removeExpired(Integer.MAX_VALUE);
     }
+    // Save the hash in a write that is allowed even for a read-only command or on a full disk.
     context.expireFields(key, hash::save);
     // If the last field has expired, reopen the key, so that a recreated hash does not inherit the
     // old key's TTL. A hash with missing (not yet fetched) pages may only appear empty.

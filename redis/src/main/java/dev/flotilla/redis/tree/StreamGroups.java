@@ -114,6 +114,7 @@ public final class StreamGroups {
   public void update(Group group) {
     ByteBuffer rest = ByteBuffer.allocate(3 * Long.BYTES);
     rest.put(TreeStream.key(group.lastId)).putLong(group.entriesRead);
+    // KeyedTree.key concatenates the number and the bytes, in that order.
     groups.put(group.name.toByteArray(), KeyedTree.key(rest.array(), group.number));
   }
 

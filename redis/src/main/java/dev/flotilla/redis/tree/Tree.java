@@ -162,6 +162,7 @@ final class Tree {
       } else if (start < to) {
         Page child = child(page, index);
         if (child == null) {
+          // Read ahead as for LPOP, whose repetitions reach the neighbouring leaves.
           PagePrefetch.POP.prefetchSiblings(store, page, index);
         } else {
           removeRange(child, Math.max(from, start) - start, Math.min(to, end) - start);

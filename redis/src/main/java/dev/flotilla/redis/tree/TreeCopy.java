@@ -77,6 +77,10 @@ public final class TreeCopy {
     return !store.hasMissingPages();
   }
 
+  /**
+   * Adds the loaded descendants of a page. {@code peek} requests an unloaded child, and returns
+   * null.
+   */
   private static void collect(Tree tree, Page parent, List<Page> pages) {
     for (int i = 0; !parent.isLeaf() && i < parent.count(); i++) {
       Page child = tree.peek(parent, i);

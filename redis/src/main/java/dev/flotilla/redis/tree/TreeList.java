@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** A Redis list, stored as a counted B+tree that is indexed by position. */
+/**
+ * A Redis list, stored as a counted B+tree that is indexed by position. Pages are loaded on demand,
+ * and a {@link PagePrefetch} selects how many neighbouring leaves are read ahead.
+ */
 public final class TreeList extends StoredCollection<ByteString> {
   TreeList(PageStore store) {
     super(new Tree(store, 0), Page::value);
@@ -87,6 +90,7 @@ public final class TreeList extends StoredCollection<ByteString> {
         .search(backwards);
   }
 
+  /** Appends an element while the list is being rebuilt or imported. */
   @Override
   public void restore(ByteString element) {
     addLast(element);

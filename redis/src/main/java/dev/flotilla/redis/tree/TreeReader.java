@@ -104,6 +104,7 @@ final class TreeReader<T> {
     new TreeWalk(tree, from, from + Math.min(count, tree.size()), wholeLeaves)
         .visitUpTo(SLICE_BYTES);
     return new Slice<>(
+        // The next cursor is the hash at which the following leaf begins, or 0 at the end.
         store.hasMissingPages() ? 0 : tree.at(last[0], PagePrefetch.NONE).nextHash(), items);
   }
 

@@ -103,7 +103,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   /**
    * Saves any changes, and in the same write removes some of the leftover data of destroyed
-   * consumer groups.
+   * consumer groups from the auxiliary trees, which store the groups' state.
    */
   public void purgeDestroyedGroupsAndSave() {
     if (store.hasChanged() && store.root.hasAuxiliaryTrees()) {

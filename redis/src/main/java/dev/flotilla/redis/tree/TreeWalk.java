@@ -159,6 +159,7 @@ final class TreeWalk {
       if (streaming && !hitUnloadedPage) {
         stream(page, index);
       }
+      // If the page is not loaded, peek() requests it and returns null.
       Page child = tree.store.peek(tree.schema, page, index, buffer);
       if (child == null) {
         onUnloadedPage(page, index, start);

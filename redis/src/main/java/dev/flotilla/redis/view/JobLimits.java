@@ -50,8 +50,8 @@ public interface JobLimits {
   default void chargePageMemory(long moreBytes) {}
 
   /**
-   * Returns the memory that the running script may currently use, which changes as the script calls
-   * commands.
+   * Returns the memory that the running script may currently use. In a large job, the script shares
+   * the job's memory with the commands that it calls.
    */
   default long maxScriptBytes() {
     return ORDINARY_SCRIPT_BYTES;

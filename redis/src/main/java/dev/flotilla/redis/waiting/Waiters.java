@@ -172,6 +172,7 @@ public final class Waiters {
     for (Waiter waiter = woken.last(); waiter != null; waiter = woken.lower(waiter)) {
       for (WaitQueue queue : waiter.group.queues) {
         if (!waiter.wokenBy.contains(queue) && done.add(queue)) {
+          // The waiter may also pop from this key, so the key's older waiters must run first.
           queue.wakeOlderThan(waiter);
         }
       }
@@ -205,8 +206,12 @@ public final class Waiters {
     return (hash ^ (hash >>> 12)) & (BUCKETS - 1);
   }
 
+  /**
+   * Wakes all queues with the same ticket, so that a command that waits for several keys needs only
+   * one rerun.
+   */
   private void wakeAll() {
-    long now = newTicket(); // shared, so one run satisfies all of a waiter's queues
+    long now = newTicket();
 
     queues.values().stream()
         .flatMap(keyQueues -> keyQueues.values().stream())

@@ -88,7 +88,8 @@ interface Bounds {
   private static long countBelow(TreeZSet set, ByteString bound, boolean orEqual) {
     long low = set.countBelow(bound, orEqual);
     long high = set.size();
-    // If all scores are equal, the first iteration ends the search.
+    // The search starts after the matching members that have the lowest score. If all scores are
+    // equal, the first iteration therefore ends it.
     for (long rank = low; low < high && !set.hasMissingPages(); rank = (low + high) >>> 1) {
       List<Scored> found = set.at(new long[] {rank});
       if (found.isEmpty()) {

@@ -107,6 +107,7 @@ final class ZSetPops {
     List<ByteString> keys = arguments.subList(1, arguments.size() - 1);
     ByteString key = Pops.firstPresent(context, keys, KeyType.ZSET);
     if (key == null) {
+      // Rerun with the same arguments when a key changes, or reply with null after the timeout.
       return context.block(keys, timeout, Reply.NULL_ARRAY, arguments);
     }
     List<Reply> items = new ArrayList<>(3);
@@ -135,6 +136,7 @@ final class ZSetPops {
     if (key == null) {
       return null;
     }
+    // fromEnd() is true for MAX.
     List<Scored> taken = take(context, key, pop.count(), pop.fromEnd());
     context.notifyKeyEvent(key, pop.fromEnd() ? KeyEvent.ZPOPMAX : KeyEvent.ZPOPMIN);
     return Reply.array(Reply.bulk(key), Reply.array(taken.stream().map(ZSetPops::pair).toList()));

@@ -202,6 +202,7 @@ final class ZSetRanges {
 
     private By parseOptions(List<ByteString> arguments) {
       Options options = new Options(arguments, 3);
+      // A keyword that is taken with a count matches only if that many arguments follow it.
       while (options.hasNext()) {
         if (!stores && options.take("WITHSCORES")) {
           withScores = true;

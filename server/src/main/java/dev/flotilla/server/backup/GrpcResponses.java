@@ -68,6 +68,7 @@ final class GrpcResponses {
       case UNAVAILABLE -> Status.UNAVAILABLE;
       case INVALID -> Status.INVALID_ARGUMENT;
       case COMPACTED -> Status.OUT_OF_RANGE;
+      // The node no longer keeps the requested checkpoint.
       case RELEASED -> Status.NOT_FOUND;
     };
   }

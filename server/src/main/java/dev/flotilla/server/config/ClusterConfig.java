@@ -163,7 +163,8 @@ public record ClusterConfig(
    * @param sentinelAnonymous whether the Sentinel port allows discovery without a token
    * @param redisLegacyInfo whether INFO reports memory and keys as release 0.5 did
    * @param eventLoops the number of event loops, or null to derive it from the core count
-   * @param hostNames the balancer's public host names; private names are always accepted
+   * @param hostNames the public names that a request's Host header may contain; names in private
+   *     domains such as {@code .internal} are always accepted
    * @param proxies IP addresses of reverse proxies that are trusted to report the client's address
    * @param access the file with users and roles, or null if the cluster stores them
    * @param jwt how to verify JSON Web Tokens, or null to reject them

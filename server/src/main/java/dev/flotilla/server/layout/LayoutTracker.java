@@ -41,6 +41,8 @@ public final class LayoutTracker implements AutoCloseable {
   private final Disk disk;
   private final ScheduledThreadPoolExecutor executor;
   private final AtomicReference<@Nullable MetaCopy> pendingCopy = new AtomicReference<>();
+  // A task's run() executes the given work once, reports any failure, and returns whether it
+  // succeeded.
   private final PeriodicTask writeTask = Tasks.PROCESS.named("layout-file");
   private final PeriodicTask notifyTask = Tasks.PROCESS.named("layout");
   private volatile View view;

@@ -34,7 +34,9 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   private static final KeyInterval LAYOUT_KEYS =
       KeyInterval.ofPrefix(ByteString.copyFromUtf8(StateKeys.PREFIX));
 
-  /** A key that never exists, which clients read to wait for the next revision. */
+  /**
+   * A key that never exists (a single zero byte), which clients read to wait for the next revision.
+   */
   private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
 
   /**
@@ -69,8 +71,8 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   /**
    * Returns a retryable error message if the command needs a higher feature level than the cluster
    * has, or null otherwise. A replica of an earlier release would execute such a command
-   * differently and diverge. A retry may succeed, because a router can learn of a new level before
-   * this node does.
+   * differently and diverge. A retry may succeed, because the sender can learn of a new level
+   * before this node does.
    */
   @Override
   public @Nullable String retryReason(Request request) {

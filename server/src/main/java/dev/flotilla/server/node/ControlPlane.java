@@ -95,7 +95,13 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final CleanupStack resources = new CleanupStack();
   private final Executor serialExecutor;
   private final RouterEnvironment environment;
+
+  /**
+   * Sends each request to its group's leader. {@code forInternal} gives these requests a client's
+   * privileges, but keeps them from being counted as an application's.
+   */
   private final Router router;
+
   private final MetaStore meta;
   private final StateStore store;
   private final NodeCalls nodes;
@@ -108,10 +114,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private Map<Integer, String> addresses = Map.of();
 
   /**
-   * The driver's separate router, whose commands are marked as coming from the control plane
-   * ({@code forControl}). The other router sends ordinary client requests, which are just not
-   * counted as an application's ({@code forInternal}). Created lazily, because most nodes never
-   * lead the metadata group.
+   * The driver's separate router. {@code forControl} marks its commands as coming from a node, so
+   * they may do what clients may not, such as assigning slots. Created lazily, because most nodes
+   * never lead the metadata group.
    */
   private @Nullable Router driverRouter;
 
@@ -162,6 +167,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     resources.add(
         meta.follow(
             StateKeys.PREFIX,
+            // Passes on only the updates of this node's own generation.
             new GenerationCheck(
                 self.name(),
                 directory.level(),

@@ -33,6 +33,7 @@ record GenerationCheck(
     if (tryJoin(generation)) {
       next.accept(metadata);
     } else if (generation != 0 && metadata.revision() > knownRevision.getAsLong()) {
+      // False means that the cluster refuses the node, not that an operator has removed it.
       stopNode.accept(
           new NodeStopReason(
               false,

@@ -49,6 +49,7 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
       Network network) {
     timer = new ThreadTimer(self.name() + "-health");
     heartbeats = new GrpcHeartbeats(network);
+    // The environment is only a clock, a timer and a random generator.
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SplittableRandom());
     hotSlots = new HotSlotDetector(machines::takeBusiestSlots, environment);

@@ -276,7 +276,8 @@ public final class NodeHttp implements AutoCloseable {
 
   /**
    * Returns why the replica is not ready, or an empty string. {@code REPLACED} means that the
-   * group's membership records another replica of this node, as after a lost disk.
+   * group's membership records another replica of this node, as after a lost disk. {@code
+   * getOutOfService} is the state machine's reason for not serving clients, if any.
    */
   private static String notReadyReason(ReplicaStatus replica) {
     if (replica.getRole() == Role.ROLE_FAILED) {

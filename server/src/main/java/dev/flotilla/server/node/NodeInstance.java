@@ -151,7 +151,8 @@ public final class NodeInstance {
                   node.handler(),
                   network,
                   config.adminFromAnywhere(),
-                  // Decides which calls to accept, based on the metadata group's state.
+                  // Restricts access to the metadata group, and rejects commands that need a higher
+                  // feature level.
                   new MetaRules(layoutTracker.current().config().meta().id(), layoutTracker::state),
                   health,
                   new LoadAggregatorService(config.clusterId(), health.loadAggregator()),

@@ -98,8 +98,9 @@ final class StateMachines {
   }
 
   /**
-   * Opens RocksDB behind a write-back cache. Keys with a two-byte prefix of at least {@code
-   * scannedPrefix} need fast range scans.
+   * Opens RocksDB behind a write-back cache. A stored key begins with a two-byte number, which is
+   * at least {@code scannedPrefix} for the records that need fast range scans, such as index
+   * entries.
    */
   private KvEngine engine(ClusterConfig.Group group, String directory, int scannedPrefix) {
     return new WriteBackEngine(

@@ -29,7 +29,8 @@ import java.util.function.Function;
 /**
  * Runs the production backup components on each simulated node, wired as in the server. The
  * components serve checkpoints and take consistent cuts (one log position per group), for which the
- * leaders briefly hold back new writes.
+ * leaders briefly hold back new writes. A {@link RouterProcess} has a node's simulated client
+ * connections and timers.
  */
 final class BackupNodes {
 

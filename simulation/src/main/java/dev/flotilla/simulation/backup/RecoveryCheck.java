@@ -68,6 +68,7 @@ public final class RecoveryCheck {
         scheduledChecks
             .removeFirst()
             .accept(hosts.stream().filter(other -> !other.equals(host)).toList());
+        // Copy the survivor's state and log, and replay them in its simulated process.
         RouterProcess process = Objects.requireNonNull(host.router());
         var _ =
             host.runtime()

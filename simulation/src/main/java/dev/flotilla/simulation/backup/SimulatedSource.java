@@ -176,6 +176,10 @@ final class SimulatedSource implements ClusterSource {
     };
   }
 
+  /**
+   * Updates the backup record, and makes the nodes retain the log entries that are not archived
+   * yet.
+   */
   private BackupRecord update(UpdateRecordRequest request) {
     record = BackupRecords.update(record, request, metaMillis, random);
     TargetRecord target = record.getTargetsOrThrow(request.getTarget());

@@ -101,9 +101,9 @@ public record HealthChecker(World world, NodeConditions conditions) {
 
   /**
    * Checks that at most a minority of each group is degraded. Skips a group whose membership is
-   * changing, because it may have gained a degraded voter after the decision to mark this node.
-   * Such a group's spec (desired state) has a replica relocation, or refers to another membership's
-   * log index.
+   * changing, because it may have gained a degraded voter after the decision to mark this node. In
+   * that case the group's spec (desired state) has a replica relocation, or its members index (the
+   * log index of the membership that the control loop last saw) is out of step with the group's.
    */
   private static void checkMinority(int node, ClusterState before, ClusterState after) {
     for (GroupSpec spec : after.groupSpecs().values()) {

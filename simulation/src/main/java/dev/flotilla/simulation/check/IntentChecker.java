@@ -71,7 +71,10 @@ final class IntentChecker {
     boolean isAborted;
     boolean isResolving;
 
-    /** Whether the stored header is certain to record the commit or abort. */
+    /**
+     * Whether the state machine has certainly written the commit or abort to this header. Outside
+     * the primary slot, only a Resolve does so.
+     */
     boolean hasOutcome;
 
     Header(int group, long number) {

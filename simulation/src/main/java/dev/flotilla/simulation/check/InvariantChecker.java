@@ -302,6 +302,10 @@ public final class InvariantChecker implements RunObserver {
     }
   }
 
+  /**
+   * Checks a sent message. For a message that only leaders send, {@code leads(node, term)} checks
+   * that the term has no other leader.
+   */
   private void onSend(Host host, RaftMessage message, ReplicaView view) {
     int node = host.id();
     int group = message.getGroup();

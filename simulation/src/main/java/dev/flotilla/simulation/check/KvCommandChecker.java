@@ -171,6 +171,7 @@ public final class KvCommandChecker implements CommandChecker {
     if (result.getStatus() != Status.STATUS_OK) {
       return;
     }
+    // Only one request increments each of these counters, so the sum must be 1.
     if (key.startsWith(KeyHistory.INCREMENT_ONCE_PREFIX) && result.getNumber() != 1) {
       throw new Violation(
           "each write of a batch takes effect once",

@@ -24,6 +24,7 @@ final class LogChecksumChecker {
   }
 
   private void check(int node, Position position, int checksum) {
+    // A checksum of 0 is unknown.
     Integer known = checksum == 0 ? null : checksums.putIfAbsent(position, checksum);
     if (known != null && known != checksum) {
       throw new Violation(

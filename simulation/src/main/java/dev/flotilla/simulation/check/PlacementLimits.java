@@ -44,8 +44,8 @@ public final class PlacementLimits {
           // The time until a degraded node counts as recovered.
           Duration.ofSeconds(2),
           DEAD_AFTER,
-          // How long a node's health record retains the time at which the node became reachable
-          // again.
+          // How long the cluster remembers that an unreachable node came back, in order to delay
+          // giving it leaderships.
           Duration.ZERO);
 
   public static final PlacementSettings PLACEMENT =

@@ -171,6 +171,7 @@ public final class PlannerStepChecker {
     return step;
   }
 
+  /** Returns whether the step moves a leader to a more preferred (lower-numbered) site. */
   private boolean movesLeaderToPreferredSite(StartedStep step) {
     Topology topology = world.topology();
     return topology.hasSites()
@@ -217,6 +218,7 @@ public final class PlannerStepChecker {
             .noneMatch(node -> mustBeDetected(node, NodeCondition.DOWN, step)),
         "a group that lacks a voter is left alone");
     step.require(
+        // The earliest time at which the group's latest voter replacement can have happened.
         voters.replacedAfterNanos(step.group).stream().noneMatch(at -> isWithinCooldown(step, at)),
         "a group's members rest after a change");
     step.require(

@@ -523,8 +523,8 @@ final class RaftLogChecker {
 
   /**
    * Compares a snapshot's membership with the one committed at its index. An empty membership means
-   * unknown, and keeps the installing replica passive until the next membership entry. An empty
-   * membership is allowed only between a log repair and that entry.
+   * unknown, and keeps the installing replica from voting or campaigning until the next membership
+   * entry. An empty membership is allowed only between a log repair and that entry.
    */
   private void checkMembershipAt(int node, String verb, long index, Membership membership) {
     Map.Entry<Long, Membership> known = committedMemberships.floorEntry(index);

@@ -80,6 +80,7 @@ public final class TxnChecker {
    * An attempt's lock on its keys in one slot.
    *
    * @param group the group in which the lock was acquired
+   * @param number the slot's revision at the Prepare
    */
   private record Lock(int group, LockId lockId, long number, List<KeyEffect> keys) {}
 

@@ -24,6 +24,9 @@ record AggressiveResolver(LockResolver.Node node, GroupCalls groups, int lockTim
   private static final int TIMER_SPEEDUP = 10;
   private static final long REPORTED_LOCK_AGE_MILLIS = 60_000;
 
+  /**
+   * Starts the resolver in a simulated process, whose router sends requests to the groups' leaders.
+   */
   static LockResolver start(
       LockResolver.Node node, RouterProcess routerProcess, int lockTimeoutMillis) {
     AggressiveResolver adapter =

@@ -160,6 +160,7 @@ public final class Operator {
   /** Sets a quota, or removes it if its byte limit is 0. */
   public void changeQuota(Quota quota) {
     RouterProcess process = world.balancers().getFirst().process();
+    // Usage is queried through the balancer's router, which sends requests to group leaders.
     QuotaUsageCollector usageCollector =
         new QuotaUsageCollector(
             new RouterGroupCalls(process.router()), process.environment().ticker());

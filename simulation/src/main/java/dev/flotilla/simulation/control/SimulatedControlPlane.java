@@ -156,7 +156,10 @@ public final class SimulatedControlPlane {
     return placement;
   }
 
-  /** Returns the client through which a process makes admin calls to the nodes. */
+  /**
+   * Returns the client through which a process makes admin calls to the nodes. With automatic
+   * placement, each node's status includes its health report.
+   */
   public SimulatedNodeCalls nodeCalls(RouterProcess caller) {
     return new SimulatedNodeCalls(
         world, caller, placement == null ? status -> status : placement.health()::withReport);

@@ -22,7 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Runs the production heartbeats and health reports in every simulated node and balancer process.
+ * Runs the production heartbeats and health reports in every simulated node and balancer process. A
+ * {@link RouterProcess} provides such a process's timers, connections and router, which sends
+ * requests to group leaders.
  */
 final class SimulatedHealth {
   private final World world;

@@ -20,6 +20,7 @@ import java.util.function.UnaryOperator;
 /**
  * The admin calls of one process to the nodes, over the simulated network.
  *
+ * @param caller the simulated balancer or node that makes the calls
  * @param withHealth adds a node's health report to its status
  */
 public record SimulatedNodeCalls(
@@ -29,8 +30,8 @@ public record SimulatedNodeCalls(
 
   @Override
   public CompletableFuture<Optional<NodeStatus>> status(int node, String address) {
-    // A node requests statuses to monitor the cluster's health. The request triggers any stall that
-    // is scheduled for that monitoring as a fault.
+    // A node requests statuses for its failure detector. If a stall of that detector is pending as
+    // an injected fault, this call starts it just after the statuses arrive.
     if (Topology.isNode(caller.endpoint())) {
       world.host(caller.endpoint()).healthFaults().onStatusRequest(world.timeline());
     }

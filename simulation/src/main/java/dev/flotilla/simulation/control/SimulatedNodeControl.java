@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * The control plane of one simulated node process, wired as in the server. The production {@link
  * NodeAgent} opens and deletes replicas as the metadata group specifies, and runs the driver (the
  * cluster's control loop) while the node leads that group. The {@link LockResolver} cleans up
- * abandoned transactions.
+ * abandoned transactions, and the router sends each request to its group's leader.
  */
 final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   private static final long REGISTER_RETRY_NANOS = 200_000_000L;
@@ -51,6 +51,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   /** An injected second driver, which runs whether or not this node leads the metadata group. */
   private @Nullable ClusterDriver extraDriver;
 
+  /** An injected second resolver, which treats even recent locks as abandoned. */
   private @Nullable LockResolver aggressiveResolver;
 
   /**

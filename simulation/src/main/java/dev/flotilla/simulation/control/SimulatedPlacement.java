@@ -44,7 +44,12 @@ public final class SimulatedPlacement {
   private final World world;
   private final MetadataChecker metaChecker;
   private final SimulatedHealth health;
+
+  /**
+   * Periodically samples which nodes really are down or slow, as the ground truth for the checks.
+   */
   private final NodeConditions conditions;
+
   private final VoterChecker voterChecker;
   private final PlannerStepChecker stepChecker;
   private final @Nullable SiteChecker siteChecker;

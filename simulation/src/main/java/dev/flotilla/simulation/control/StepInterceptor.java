@@ -32,6 +32,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The metadata group records the start of a move (BEGIN) and its commit or abort (DECIDE). In
  * between, pages of records are read from the source (EXPORT) and stored in the target (IMPORT).
+ * The {@link RouterProcess} is the simulated process that sends the requests.
  */
 public final class StepInterceptor {
   private static final long MAX_DELAY_NANOS = 600_000_000L;

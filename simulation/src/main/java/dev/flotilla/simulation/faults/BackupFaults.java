@@ -48,6 +48,7 @@ record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBacku
         backups.target().damageNewBackups();
         nemesis.afterDuration(fault, backups.target()::repair);
       }
+      // The amount counts the agent's further writes to the target; 0 disables the fault.
       case AGENT_KILLED -> backups.target().killAgentAfter(fault.amount());
       // Kill all nodes but one of the group that acknowledges the next write.
       case MAJORITY_LOST ->

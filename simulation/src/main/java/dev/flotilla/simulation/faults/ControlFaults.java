@@ -160,8 +160,8 @@ public final class ControlFaults {
   }
 
   /**
-   * Skews the wall clocks of a majority of the group's nodes. A group's clock follows a quorum of
-   * its nodes, so groups on other nodes are not affected.
+   * Skews the wall clocks of a majority of the group's nodes. The time by which a group expires
+   * keys follows a quorum of its nodes' clocks, so groups on other nodes are not affected.
    */
   private void skewClocks(Fault fault, Nemesis nemesis) {
     List<Integer> hosts = List.copyOf(world.hostsOf(fault.group()));

@@ -160,7 +160,8 @@ public record FaultPlanner(
    * Generates one fault. The amount is a parameter whose meaning depends on the kind; see {@link
    * Kind}. In the kinds' names, a step is a request of a move (slot migration), and "trouble" means
    * lost, delayed or duplicated messages. The driver is the control loop on the metadata group's
-   * leader, the agent is the backup process, and hasty resolvers abort transactions prematurely.
+   * leader, and the agent is the backup process. Resolvers finish abandoned transactions, and hasty
+   * ones abort transactions prematurely.
    */
   private Fault generate(Kind kind) {
     int at = fromMillis + random.nextInt(toMillis - fromMillis);
@@ -227,7 +228,8 @@ public record FaultPlanner(
           case SITE_SLOW -> 20 + random.nextInt(400);
           case LONG_COOLDOWN, SITE_CUT, SITE_DEATH -> 0;
           case AGENT_KILLED -> 1 + random.nextInt(12);
-          // FULL_TARGET fills the disks of a move's destination group.
+          // FULL_TARGET fills the disks of a move's destination group. SATURATED_SLOT floods a slot
+          // of the next move with writes.
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->
               random.nextInt(Integer.MAX_VALUE);

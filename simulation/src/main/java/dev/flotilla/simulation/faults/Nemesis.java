@@ -111,6 +111,7 @@ public final class Nemesis {
         afterDuration(fault, host::start);
       }
       case POWER_LOSS -> {
+        // With an amount of 1, peers are not notified that the connections have closed.
         host.losePower(fault.amount() == 1);
         afterDuration(fault, host::start);
       }

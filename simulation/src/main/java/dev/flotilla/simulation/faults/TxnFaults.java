@@ -21,10 +21,10 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Injects faults into the steps (requests) of two-phase commit, between a router and its
- * connections. As on a real connection, a step arrives late or twice only if its sender saw an
- * unknown outcome. Large transactions, which use two-phase locking over many steps, additionally
- * get sequences of stale requests from {@link StaleSteps}.
+ * Injects faults into the steps (requests) of two-phase commit, as they leave the sending balancer
+ * or node (a {@link RouterProcess}). As on a real connection, a step arrives late or twice only if
+ * its sender saw an unknown outcome. Large transactions, which use two-phase locking over many
+ * steps, additionally get sequences of stale requests from {@link StaleSteps}.
  */
 public final class TxnFaults implements RequestFilter {
   /**

@@ -25,7 +25,7 @@ public enum TxnStep {
   /** A large transaction's Begin or Renew, which creates or extends its lease. */
   LEASE(CoverageMark.DIED_AT_LEASE),
   LOCK(CoverageMark.DIED_AT_LOCK),
-  /** A large transaction stores a collection's new pages before it commits. */
+  /** A large transaction stores a Redis collection's new B+tree pages before it commits. */
   STAGE(CoverageMark.DIED_AT_STAGE),
   LARGE_PREPARE(CoverageMark.DIED_AT_LARGE_PREPARE),
   LARGE_COMMIT(CoverageMark.DIED_AT_LARGE_COMMIT),

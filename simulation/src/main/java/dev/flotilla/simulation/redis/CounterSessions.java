@@ -36,7 +36,7 @@ final class CounterSessions {
 
   /**
    * A read whose key is too long to be cached, which sends all reads of its pipeline to the
-   * leaders.
+   * leaders. Its reply, "ERR a key ...", does not count as a failure.
    */
   private static final String UNCACHEABLE_GET = "GET " + "x".repeat(5_000);
 

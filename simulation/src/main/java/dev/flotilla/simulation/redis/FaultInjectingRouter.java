@@ -18,9 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * A router decorator that shortens the timeout of some requests to a few milliseconds, and rejects
- * writes of selected keys. With the Redis engine's normal timeout, the router's retries resolve
- * almost every request, so a simulation would hardly ever see an unknown outcome.
+ * Decorates the router (which sends each request to its group's leader) to shorten the timeout of
+ * some requests to a few milliseconds, and to reject writes of selected keys. With the Redis
+ * engine's normal timeout, the router's retries resolve almost every request, so a simulation would
+ * hardly ever see an unknown outcome.
  *
  * @param shortTimeoutPercent the percentage of requests that get a short timeout
  * @param unavailable the stored keys whose writes fail as if their group had no leader

@@ -79,6 +79,7 @@ final class HotKeyClients {
    * client with a short timeout could never make progress.
    */
   private void disconnectDuringJob(SimulatedRedisPort port, String prefix) {
+    // Here and below, false disables stale reads.
     SimulatedRedisPort.Connection connection = port.connectLongLived(false);
     inFlight++;
     connection.sendForLastReply(List.of(LargeJobClients.setAll(prefix)), _ -> {});

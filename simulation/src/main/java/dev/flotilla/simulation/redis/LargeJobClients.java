@@ -274,6 +274,7 @@ final class LargeJobClients {
         });
   }
 
+  /** Sends the commands on a new connection that allows no stale reads. */
   private void send(int database, List<String> lines, Consumer<String> onLastReply) {
     inFlight++;
     ports

@@ -93,7 +93,10 @@ final class RedisKeySet {
     return sent;
   }
 
-  /** Records, as a read, that all keys had these contents at one instant between the two times. */
+  /**
+   * Records, as a read, that all keys had these contents at one instant between the two times.
+   * {@link RedisModel#keys} maps each key to its value.
+   */
   void recordSnapshot(String where, RedisModel contents, long beganNanos, long endedNanos) {
     RedisStep read =
         new RedisStep(RedisStep.Kind.READ, List.of(where), RedisModel::keys, List.of());

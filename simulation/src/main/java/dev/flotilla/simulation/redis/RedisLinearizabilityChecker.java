@@ -51,6 +51,9 @@ final class RedisLinearizabilityChecker {
     }
   }
 
+  /**
+   * Throws if no valid order exists, reporting the keys and values after the longest partial order.
+   */
   void requireLinearizable() {
     if (!canComplete(furthest)) {
       List<SentStep> next = candidates(furthest.placed).stream().map(steps::get).toList();

@@ -416,6 +416,7 @@ final class RedisStepGenerator {
     };
   }
 
+  /** Returns a plain read: a single read-only command, outside any MULTI or script. */
   private static RedisStep read(
       String line, Function<RedisModel, @Nullable Object> reply, List<String> keys) {
     return new RedisStep(Kind.PLAIN_READ, List.of(line), reply, keys);

@@ -48,7 +48,10 @@ public final class RedisWorkload {
   private final List<RedisKeySet> keySets = new ArrayList<>();
   private final CounterSessions counters;
   private final ListeningSessions listeners;
+
+  /** Checks that a pipelined write never overtakes an earlier one that is being retried. */
   private final StalledPipelines stalledPipelines;
+
   private final DatabaseSizeClient databaseSizeClient;
   private final LargeJobClients largeJobs;
   private final HotKeyClients hotKeys;
@@ -209,6 +212,7 @@ public final class RedisWorkload {
         : generator.generate(keySet);
   }
 
+  /** Creates a simulated Redis server for each balancer whose process is new or has restarted. */
   private void refreshPorts() {
     for (int i = 0; i < world.balancers().size(); i++) {
       RouterProcess process = world.balancers().get(i).process();

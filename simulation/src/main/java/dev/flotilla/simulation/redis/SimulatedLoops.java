@@ -21,7 +21,13 @@ final class SimulatedLoops {
   final List<Loop> all = new ArrayList<>();
 
   private final World world;
+
+  /**
+   * The balancer's simulated process, whose timers do not fire while it is suspended or after it
+   * has ended.
+   */
   private final RouterProcess process;
+
   private final SplittableRandom random;
 
   /**

@@ -105,7 +105,8 @@ final class SimulatedRedisPort {
     this.loops = new SimulatedLoops(world, process, random.split());
     Router router = process.router();
     TaskLoop loop = new TaskLoop(process, process.environment());
-    // The watches read each group's change feed through the router.
+    // The watches read each group's change feed through the router, which sends a request to its
+    // group's leader.
     KeyWatches watches =
         new KeyWatches(
             router,

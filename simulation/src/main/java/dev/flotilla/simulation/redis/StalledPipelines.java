@@ -45,6 +45,7 @@ final class StalledPipelines {
         .after(READ_AFTER_NANOS, () -> port.connect().send(read, concurrentRead::addAll));
     inFlight++;
     int gapNanos = random.nextBoolean() ? 0 : random.nextInt(READ_AFTER_NANOS);
+    // Send one command immediately, and the other after the gap.
     port.connect().send(lines, 1, gapNanos, replies -> check(lines, replies, concurrentRead));
   }
 

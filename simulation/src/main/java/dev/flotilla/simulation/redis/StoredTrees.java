@@ -137,8 +137,8 @@ final class StoredTrees implements KeyView {
       op.addParts(number);
     }
     // The protobuf Part is a transaction's operations in one group, not a sub-record. A loose
-    // snapshot is a read without a second, validating round, and queryOwn runs it as a query of the
-    // node itself rather than of a client.
+    // snapshot is atomic only within one group. queryOwn runs a query with a node's privileges
+    // instead of a client's.
     Part.Builder subtransaction = Part.newBuilder().addOps(Command.newBuilder().setRead(op));
     Query query =
         Query.newBuilder()

@@ -142,7 +142,10 @@ record StreamModel(RedisModel model, String key) {
     return "pending:" + group + ":";
   }
 
-  /** Returns the sequence numbers of the fields with this prefix, in ascending order. */
+  /**
+   * Returns the sequence numbers of the fields with this prefix, in ascending order. The hash's
+   * elements have the form {@code field=value}.
+   */
   private List<Integer> numbers(String prefix) {
     return model.elements(key).stream()
         .filter(it -> it.startsWith(prefix))

@@ -16,7 +16,8 @@ import java.util.function.Function;
 /**
  * The bank workload, as in Jepsen: transactions transfer money between accounts, and snapshots read
  * all accounts. Each account is a counter that stores the difference from the opening balance, so
- * the accounts need no initialization.
+ * the accounts need no initialization. Each add has the lower bound {@code -OPENING_BALANCE}, which
+ * forbids overdrafts.
  */
 public final class BankTransfers {
   private static final long OPENING_BALANCE = 12;

@@ -16,10 +16,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * A simulated client that repeatedly reads a few of the other clients' keys from a balancer's
- * cache, without waiting for the responses. Most reads must be linearizable, and the rest allow
- * bounded staleness. Results are checked against the history of all changes that the groups have
- * applied.
+ * A simulated client that repeatedly reads a few of the other clients' keys from the cache of a
+ * balancer (a {@link RouterProcess}), without waiting for the responses. Most reads must be
+ * linearizable, and the rest allow bounded staleness. Results are checked against the history of
+ * all changes that the groups have applied.
  */
 final class CacheReader extends SequentialClient {
   private static final int HOT_KEYS = 4;
@@ -100,6 +100,8 @@ final class CacheReader extends SequentialClient {
             - MAX_STALENESS_NANOS
             - (roundTripNanos < LONG_ROUND_TRIP_NANOS ? 0 : roundTripNanos);
     CheckedLookup lookup = new CheckedLookup(world, process, keys, _ -> {});
+    // The argument is the earliest acceptable time of the cache's last validation. It is so early
+    // that only the cache's own staleness bound applies.
     if (!process.openCache().readStale(lookup, oldest - 10 * MAX_STALENESS_NANOS)) {
       return false;
     }

@@ -21,7 +21,9 @@ final class CheckedLookup extends Lookup {
   private final long rollCallsAtStart;
   private final Consumer<CheckedLookup> check;
 
-  /** Creates a lookup. Must be called on the process's event loop. */
+  /**
+   * Creates a lookup that reads all keys atomically. Must be called on the process's event loop.
+   */
   CheckedLookup(
       World world, RouterProcess process, List<ByteString> keys, Consumer<CheckedLookup> check) {
     super(keys, true);

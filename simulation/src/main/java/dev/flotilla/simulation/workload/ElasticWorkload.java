@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated clients of an elastic cluster, meaning one with moves (slot migrations). Combines
- * the workloads of the sharded store and of an etcd-compatible keyspace (an MVCC group), and adds
- * listings (also in the legacy manner of release 0.1), watches and late retries that span groups.
+ * the workloads of the sharded store and of an etcd-compatible keyspace (an MVCC group). Further
+ * clients list and watch keys across groups, list keys while unaware of moves (as release 0.1
+ * does), and resend old commands whose slots may have moved.
  */
 public final class ElasticWorkload extends Workload {
 
@@ -115,6 +116,11 @@ public final class ElasticWorkload extends Workload {
     clients.add(quotas);
   }
 
+  /**
+   * Adds Redis clients.
+   *
+   * @param withListeners whether to test Pub/Sub, keyspace notifications and CLIENT TRACKING too
+   */
   public RedisWorkload addRedis(WorkloadPlan plan, boolean withListeners, boolean withKeyCounts) {
     SplittableRandom random = world.randomStream(25_001, 0);
     RedisWorkload workload = new RedisWorkload(world, random.split());

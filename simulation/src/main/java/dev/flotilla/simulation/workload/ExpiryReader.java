@@ -18,11 +18,14 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated client that writes one short-lived key at a time and reads it until it expires, with
- * cached and uncached reads through all balancers. No read may see the key in an earlier {@link
- * Stage} than a previously completed read did.
+ * cached ({@link CheckedLookup}) and uncached reads through all balancers. No read may see the key
+ * in an earlier {@link Stage} than a previously completed read did.
  */
 final class ExpiryReader extends SequentialClient {
-  /** A timeout so short that the router bypasses the cache. */
+  /**
+   * A timeout so short that the balancer's router (its client for the groups) skips the cache and
+   * reads from the leader.
+   */
   private static final CallOptions UNCACHED = new CallOptions(400_000_000, null);
 
   private static final long KEY_TIMEOUT_NANOS = 1_500_000_000;

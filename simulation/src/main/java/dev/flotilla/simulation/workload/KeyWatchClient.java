@@ -64,7 +64,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
         world.balancers().get(random.nextInt(world.balancers().size())).process();
     Router router = process.router();
     TaskLoop loop = new TaskLoop(process, process.environment());
-    // The watches read each group's change feed through the router.
+    // The watches read each group's changes through the router, which sends requests to the groups.
     KeyWatches watches =
         new KeyWatches(
             router,

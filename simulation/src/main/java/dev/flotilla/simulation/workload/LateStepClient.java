@@ -72,7 +72,7 @@ final class LateStepClient extends SequentialClient {
 
   private void send(int primarySlot, Command.Builder step) {
     Balancer balancer = world.balancers().getLast();
-    // The layout is the router's view of the slot table and group members.
+    // Look up the slot's owner in the balancer's copy of the slot table.
     int group = balancer.router().layout().slots().groupOf(primarySlot);
     Host leader = world.leader(group);
     if (leader != null) {

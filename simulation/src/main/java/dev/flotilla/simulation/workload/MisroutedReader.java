@@ -51,8 +51,8 @@ final class MisroutedReader extends SequentialClient {
           .getGetBuilder()
           .setKey(ByteString.copyFromUtf8(Operations.key(random.nextInt(plan.keys()))));
     } else {
-      // Declare support for moves, because a group that has taken part in one otherwise rejects the
-      // listing.
+      // A group that has taken part in a move lists keys only for callers that promise to detect
+      // concurrent moves, because others could miss keys.
       query.getListBuilder().setLimit(1_000).setMaxBytes(1 << 20).setFollowsMoves(true);
     }
     Request.Builder request =

@@ -110,7 +110,7 @@ public final class MvccWorkload extends Workload {
     return "revisions " + finalRevisions;
   }
 
-  /** Generates one write of a burst, which only makes a leader's log grow. */
+  /** Generates one of many writes whose only purpose is to make an isolated leader's log grow. */
   @Override
   Runnable burstWrite(Balancer balancer, int number, SplittableRandom random) {
     int group = List.copyOf(checkers.keySet()).get(number % checkers.size());

@@ -126,6 +126,7 @@ final class QuotaClient extends SequentialClient {
     }
   }
 
+  /** Sends a request to its group's leader through a random balancer. */
   private CompletableFuture<KvAnswer> send(KvRequest request) {
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
     return balancer.process().router().execute(request, CallOptions.DEFAULT);

@@ -18,9 +18,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A simulated client of the hash-sharded key-value store, which records its operations for a
- * linearizability check. Routers normally assign the sequence numbers that deduplicate writes. Some
- * clients assign their own, and retry after an unknown outcome with the same number through the
- * next balancer. Coverage marks record which situations a run has reached.
+ * linearizability check. A balancer's router (which sends each request to its group's leader)
+ * normally assigns the sequence numbers that deduplicate writes. Some clients assign their own, and
+ * retry after an unknown outcome with the same number through the next balancer. Coverage marks
+ * record which situations a run has reached.
  */
 final class SimulatedClient extends SequentialClient {
   private static final long CALL_TIMEOUT_NANOS = 2_000_000_000L;

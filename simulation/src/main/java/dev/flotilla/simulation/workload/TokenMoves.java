@@ -45,6 +45,7 @@ final class TokenMoves {
         List.of(
             TxnOps.delete(keys.get(1 - to), Conditions.NONE),
             TxnOps.put(keys.get(to), token, Conditions.NONE, 0));
+    // Sampling both operations shuffles them.
     caller.send(
         new KvRequest.Txn(TxnOps.sample(ops, 2, caller.random)),
         result -> {

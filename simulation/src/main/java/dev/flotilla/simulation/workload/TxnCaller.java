@@ -16,10 +16,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the requests of one simulated transactional client. Routers normally assign the sequence
- * numbers that deduplicate writes. A client that assigns its own retries through other balancers,
- * sends some requests to two balancers concurrently, and resends some long after they completed.
- * All responses to one request must agree.
+ * Sends the requests of one simulated transactional client. A balancer's router, which forwards
+ * requests to group leaders, normally assigns the sequence numbers that deduplicate writes. If the
+ * client assigns them itself, it also retries through other balancers, sends some requests to two
+ * balancers concurrently, and resends some long after they completed. All responses to one request
+ * must agree.
  */
 final class TxnCaller {
   /**

@@ -151,6 +151,7 @@ public final class TxnWorkload {
   }
 
   int checkHistory() {
+    // No token move that was reported as rejected may have taken effect.
     token.checkRefused(history);
     return lists.checkHistory();
   }

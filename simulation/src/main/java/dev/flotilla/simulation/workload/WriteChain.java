@@ -105,7 +105,10 @@ public final class WriteChain {
     }
   }
 
-  /** Sends or retries a write. Retries are idempotent, so they need no deduplication. */
+  /**
+   * Sends or retries a write, in the sharded store through a balancer's router (which finds the
+   * key's leader). Retries are idempotent, so they need no deduplication.
+   */
   private void send(Write write) {
     if (write.isInEtcdKeyspace()) {
       // Occasionally grant an unrelated etcd lease, so that backups also contain leases.

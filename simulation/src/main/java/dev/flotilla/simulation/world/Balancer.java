@@ -9,8 +9,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * A simulated balancer, which runs the production router over simulated connections. The balancer's
- * process can be killed and restarted.
+ * A simulated balancer, which runs the production router (the component that sends each request to
+ * its group's leader) over simulated connections. The balancer's process can be killed and
+ * restarted.
  */
 public final class Balancer {
   private static final long MEMBER_POLL_NANOS = 500_000_000L;

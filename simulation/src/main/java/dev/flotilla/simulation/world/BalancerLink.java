@@ -17,10 +17,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A router's simulated stream to a node, with the same contract as the gRPC stream. Every request
- * gets exactly one reply by its deadline, and the link itself reports a command as NOT_APPLIED only
- * if it certainly did not arrive. Roll calls (the balancer's ReadIndex-style quorum checks for
- * cached reads) are additionally logged and checked.
+ * The simulated stream from a router (the component that sends a request to its group's leader) to
+ * a node, with the same contract as the gRPC stream. Every request gets exactly one reply by its
+ * deadline, and the link itself reports a command as NOT_APPLIED only if it certainly did not
+ * arrive. Roll calls (the balancer's ReadIndex-style quorum checks for cached reads) are
+ * additionally logged and checked.
  */
 final class BalancerLink implements NodeChannel {
 
@@ -82,6 +83,10 @@ final class BalancerLink implements NodeChannel {
     return Math.max(1, 2 * world.network().interSiteLinks().oneWayNanos(senderId, node));
   }
 
+  /**
+   * Sends a request through the fault-injection filter. Ordinary replies are sometimes delayed,
+   * because roll-call replies can overtake them in production.
+   */
   private void sendThroughFilter(Request.Builder request, Consumer<Reply> onReply) {
     Consumer<Reply> replyHandler = isRollCall(request) ? onReply : process.maybeDelayed(onReply);
     world
@@ -113,7 +118,8 @@ final class BalancerLink implements NodeChannel {
         request.getTimeoutMillis(),
         () -> complete(id, failureReply(ErrorCode.ERROR_CODE_TIMEOUT, command)));
     Runnable arrival = () -> arrive(bytes, id, connectionId);
-    // Some roll calls are held back, so that they arrive while the node's event loop is running.
+    // A real node answers roll calls on its network threads, so some are held back to arrive in the
+    // middle of an event-loop iteration.
     Runnable delivery =
         isRollCall(request) ? () -> world.host(node).delayedRollCalls.deliver(arrival) : arrival;
     world

@@ -226,7 +226,10 @@ public enum CoverageMark {
   COMMIT_ANSWERED_FROM_SESSION,
   /** A retried transaction got the stored response of an earlier attempt. */
   ANSWER_OF_ANOTHER_ATTEMPT,
-  /** A request with one sequence number was sent through two routers concurrently. */
+  /**
+   * A request with one sequence number was sent through two routers (the components that send
+   * requests to group leaders) concurrently.
+   */
   NUMBER_AT_TWO_ROUTERS,
   TXN_OUTCOME_UNKNOWN,
   /** A read-only transaction acquired locks. */

@@ -5,9 +5,10 @@ import java.util.Deque;
 import java.util.SplittableRandom;
 
 /**
- * Delays some roll calls (a balancer's ReadIndex-style quorum checks) so that they arrive in the
- * middle of a pass (an iteration of a node's event loop), when the node sends a message or syncs. A
- * real node handles roll calls on its network threads, concurrently with the event loop.
+ * Delays some roll calls (the ReadIndex-style quorum checks that validate a balancer's read cache)
+ * so that they arrive in the middle of a pass (an iteration of a node's event loop), when the node
+ * sends a message or syncs. A real node handles roll calls on its network threads, concurrently
+ * with the event loop.
  */
 final class DelayedRollCalls {
   private static final long MAX_DELAY_NANOS = 3_000_000;

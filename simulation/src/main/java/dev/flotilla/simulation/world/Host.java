@@ -180,8 +180,8 @@ public final class Host {
   }
 
   /**
-   * Creates a router that lives as long as the running process, from a layout (slot table and group
-   * members).
+   * Creates a router, which sends the node's own requests to the groups' leaders, from a layout
+   * (slot table and group members). The router lives as long as the running process.
    */
   public RouterProcess openRouter(Layout layout) {
     router =

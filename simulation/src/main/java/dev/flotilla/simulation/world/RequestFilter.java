@@ -4,7 +4,10 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import java.util.function.Consumer;
 
-/** Intercepts the requests that simulated routers send to nodes, so that faults can be injected. */
+/**
+ * Intercepts the requests that simulated balancers and nodes send to Raft groups, so that faults
+ * can be injected.
+ */
 @FunctionalInterface
 public interface RequestFilter {
   RequestFilter NONE = (_, _, _, onReply, send) -> send.accept(onReply);

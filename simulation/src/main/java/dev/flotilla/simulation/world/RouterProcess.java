@@ -26,10 +26,11 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The production router of one simulated process (a balancer or a node), with the process's
- * simulated connections and timers. No callback runs while the process is suspended or after it has
- * ended. The process may have read caches ({@link RollCalls}), which are validated by roll calls
- * (ReadIndex-style quorum checks). The router starts from a layout (slot table and group members).
+ * The production router (the component that sends each request to its group's leader) of one
+ * simulated process (a balancer or a node), with the process's simulated connections and timers. No
+ * callback runs while the process is suspended or after it has ended. The process may have read
+ * caches ({@link RollCalls}), which are validated by roll calls (ReadIndex-style quorum checks).
+ * The router starts from a layout (slot table and group members).
  */
 public final class RouterProcess implements Executor {
   /** The interval at which a task polls a suspended process, because a suspension may end early. */
@@ -69,8 +70,9 @@ public final class RouterProcess implements Executor {
 
   /**
    * Reports an inflated round-trip time to a cache, so that the cache keeps several roll calls in
-   * flight, as it does for nodes in another data center. A much longer round trip would also let
-   * stale reads return older data; this one does not.
+   * flight, as it does for nodes in another data center. The reported time is the shortest that
+   * counts as remote, because the cache adds long round trips to the age that it allows for stale
+   * reads.
    */
   private record InflatedLatency(NodeConnections delegate) implements NodeConnections {
     @Override

@@ -87,7 +87,7 @@ final class SimulatedTransport implements Transport {
   }
 
   /**
-   * Sends a message once the sender's simulated disk delay has passed.
+   * Sends a message after the simulated time that the sender has just spent on disk operations.
    *
    * @param route schedules the delivery on the simulated network
    */

@@ -11,7 +11,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Supplies a balancer's read cache with the presumed leader of each group. Cached reads must be
- * correct with any hint, so the hints are randomly newer or older than the router's view.
+ * correct with any hint, so the hints are randomly newer or older than the view of the router,
+ * which sends the balancer's requests to the leaders.
  */
 final class UnreliableLeaderHints implements IntFunction<GroupView.@Nullable Leader> {
   private static final long HINT_DURATION_NANOS = 40_000_000;

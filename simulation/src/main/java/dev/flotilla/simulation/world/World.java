@@ -303,6 +303,7 @@ public final class World {
     for (Host other : hosts.values()) {
       if (other != ended) {
         notifyPeer(ended, other, Transport.Receiver::onPeerDisconnected);
+        // A node's router, which sends its requests to the groups' leaders, is notified separately.
         RouterProcess router = other.router();
         if (router != null) {
           timeline.after(

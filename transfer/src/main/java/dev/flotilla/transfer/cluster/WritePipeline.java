@@ -28,9 +28,9 @@ import org.jspecify.annotations.Nullable;
  * Pipelines an import's single-key writes in batches, and reports their responses in order. A
  * repeated key waits for its earlier write, so that the last value wins.
  *
- * <p>Writes that the connection cannot combine into one Raft log entry share a transaction with
- * other writes to their group, only to save log entries. If that transaction is rejected, each
- * write is resent individually to get a separate result.
+ * <p>Some connections, such as those through a balancer, cannot combine writes into one Raft log
+ * entry. The writes to each group then share a transaction, only to save log entries. If that
+ * transaction is rejected, each write is resent individually to get a separate result.
  */
 final class WritePipeline {
   private static final int BATCH_KEYS = 1_000;

@@ -186,6 +186,7 @@ public final class EtcdFollower {
    * @param pollTime how long each poll waits for changes
    */
   public EtcdCopy.Pass finish(Duration pollTime) throws CopyException, InterruptedException {
+    // The call returns the source's current revision.
     long last = copy.keepTargetRevisionAhead();
     for (int idlePolls = 0; copiedRevision < last && idlePolls < MAX_IDLE_POLLS; ) {
       long before = changes;

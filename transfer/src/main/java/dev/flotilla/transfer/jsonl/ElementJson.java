@@ -98,6 +98,8 @@ final class ElementJson {
 
   private static Element parse(Elements kind, String name, int index, JsonNode json) {
     try {
+      // Normalizing resolves aliases of property names, and rejects unknown or duplicate
+      // properties.
       return switch (kind) {
         case VALUES -> {
           JsonNode object =

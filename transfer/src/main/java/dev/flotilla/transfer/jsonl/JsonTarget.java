@@ -24,7 +24,9 @@ import org.jspecify.annotations.Nullable;
 public final class JsonTarget implements KeyTarget {
   private static final int BUFFER_BYTES = 64 << 10;
 
+  /** Writes the lines, adding the fields by which an import detects an incomplete export. */
   private final ExportMarkers.Writer out;
+
   private final CopyReport report;
 
   // The elements of the current line, their size, and the number of the key's earlier elements.

@@ -130,6 +130,10 @@ final class ChangeReplicator implements AutoCloseable {
     return Optional.ofNullable(unverifiableReason).or(feed::unreliableReason);
   }
 
+  /**
+   * Leaves all keys to be compared at cutover. The feed then need not check the source's command
+   * statistics for changes that send no notification, such as FLUSHDB.
+   */
   void disableVerification(String reason) {
     unverifiableReason = reason;
     feed.ignoreStatistics();
@@ -260,6 +264,7 @@ final class ChangeReplicator implements AutoCloseable {
    *     is expensive
    */
   void repairDirtyKeys(boolean ignoresBackoff) throws InterruptedException {
+    // The second argument is whether to read the copies back to verify them.
     dirtyKeys.repair(
         findings,
         unverifiableReason().isEmpty() && (state == State.VERIFYING || state == State.VERIFIED),
@@ -287,6 +292,7 @@ final class ChangeReplicator implements AutoCloseable {
     copy.withRetries(() -> copy.source.awaitMaster(host)).ifPresent(findings.sourceProblems::add);
     KeyspacePass pass = new KeyspacePass(copy, findings, prunes);
     boolean isComplete = pass.compareAll(copy.beginScan(), new Verification(observer));
+    // Adds any sign that the source is stale or incomplete to the findings.
     pass.inspectSource();
     if (isComplete && state == State.VERIFYING && findings.sourceProblems.isEmpty()) {
       state = State.VERIFIED;
@@ -322,7 +328,7 @@ final class ChangeReplicator implements AutoCloseable {
 
   /**
    * Marks the streams with consumer groups as dirty, because groups can change without a
-   * notification.
+   * notification. The flag declares that their existing entries are unchanged.
    */
   void markConsumerGroupStreamsDirty() {
     streamsWithGroups.forEach(key -> dirtyKeys.add(key, true));

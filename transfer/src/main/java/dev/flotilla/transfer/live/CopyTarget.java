@@ -38,6 +38,7 @@ public record CopyTarget(
   }
 
   long evictedKeys() {
+    // SourceState serves only to parse the INFO field here.
     return new SourceState(server.info(), 0).number("evicted_keys").orElse(0);
   }
 

@@ -24,6 +24,8 @@ import java.util.function.Function;
 public final class DirectWrites {
 
   private final Function<CopyReport, KeyTarget> targets;
+
+  /** A circuit breaker that skips this path for some batches after repeated failures. */
   private final FastPathBreaker breaker = new FastPathBreaker();
 
   public DirectWrites(Function<CopyReport, KeyTarget> targets) {

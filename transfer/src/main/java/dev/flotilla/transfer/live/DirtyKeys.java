@@ -138,6 +138,8 @@ final class DirtyKeys {
       int database, List<ByteString> names, SourceState state, Findings findings, boolean verifies)
       throws InterruptedException {
     Set<ByteString> large = new LinkedHashSet<>();
+    // write() skips the keys that the predicate selects, and returns the reason for each key that
+    // it could not copy.
     Map<ByteString, String> problems =
         new HashMap<>(
             copy.write(

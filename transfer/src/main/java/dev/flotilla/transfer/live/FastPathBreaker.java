@@ -1,6 +1,9 @@
 package dev.flotilla.transfer.live;
 
-/** A circuit breaker that skips a fast path for some batches after it has failed repeatedly. */
+/**
+ * A circuit breaker for the fast path of a live Redis migration, which accesses Flotilla with its
+ * native protocol. After repeated failures, some batches of keys use the Redis protocol instead.
+ */
 final class FastPathBreaker {
   private static final int MAX_CONSECUTIVE_FAILURES = 3;
   private static final int SKIPPED_BATCHES = 100;

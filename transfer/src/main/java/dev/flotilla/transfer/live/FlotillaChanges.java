@@ -191,6 +191,7 @@ public final class FlotillaChanges implements ChangeFeed {
         ByteString key =
             ByteString.copyFrom(stored.substring(RedisKeys.prefix(database).size()).toByteArray());
         if (scope.includes(database, key)) {
+          // False means that a stream's existing entries may have changed too.
           batch.add(new DatabaseKey(database, key), change.getExpired(), false);
         }
       }

@@ -9,7 +9,8 @@ import java.util.Optional;
 /**
  * The Flotilla cluster as the source of a live export to Redis. Every balancer serves all keys at
  * their current values, so the superclass's checks for a stale replica or an incomplete SCAN are
- * disabled. The counters in INFO are ignored, because they include other keys too.
+ * disabled. The counters in INFO ({@link SourceState}) are ignored, because they also cover keys
+ * that are not exported.
  */
 public final class FlotillaSource extends RedisSource {
   public static final SourceState PLACEHOLDER_INFO = new SourceState(Map.of("run_id", "any"), 0);

@@ -9,7 +9,7 @@ import java.util.function.ToLongFunction;
  * Completes a live Redis migration by comparing and repairing all keys after the application's
  * writers have stopped. The comparison is repeated, up to a limit, until the source has been idle
  * throughout. A shard is the keys of one Redis master, and a {@link SourceState} is an INFO reply
- * of its source.
+ * of its source. An omitted key is one that could not be copied exactly.
  */
 final class FullCutover {
   private static final int MAX_COMPARISONS = 3;
@@ -36,6 +36,7 @@ final class FullCutover {
   CutoverOutcome run() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
       shard.copy.withRetries(() -> {
+        // Discard the changes that are not replicated yet; the comparison will find them.
         shard.skipChanges();
         return shard;
       });
@@ -52,6 +53,8 @@ final class FullCutover {
       boolean wasIdle = true;
       for (int i = 0; i < shards.size(); i++) {
         ChangeReplicator shard = shards.get(i);
+        // Fetch the source's changes up to this moment. A lossReason means that some may be
+        // missing.
         ChangeBatch lateChanges = shard.copy.withRetries(() -> shard.feed().take(true));
         isStillWritten |= lateChanges.hasWrites;
         isUninterrupted &=

@@ -9,7 +9,8 @@ import java.util.function.ToLongFunction;
 /**
  * Completes a live Redis migration after the application's writers have stopped, by comparing only
  * the keys that may have changed. Requires that each shard (the keys of one Redis master) is
- * verified: all keys were compared earlier, and no change has been missed since.
+ * verified: all keys were compared earlier, and no change has been missed since. A shard's findings
+ * are the counts and differences from that comparison.
  */
 final class IncrementalCutover {
   /**
@@ -70,6 +71,7 @@ final class IncrementalCutover {
       isStillWritten |= round == MAX_CONSUMER_GROUP_ROUNDS;
     }
     List<Findings> findings = shards.stream().map(ChangeReplicator::findings).toList();
+    // Copying a key again may have made the target evict one that was already compared.
     if (findings.stream().anyMatch(Findings::mayHaveEvictedKeys)) {
       return Optional.empty();
     }

@@ -83,6 +83,7 @@ final class KeyspacePass {
                     before);
                 return observer.onBatch(keys.size(), 0);
               });
+      // scan() returns the number of keys, or -1 if the observer stopped it.
       if (seen < 0) {
         return false;
       }
@@ -127,6 +128,7 @@ final class KeyspacePass {
   private void recordBatch(
       int database, List<ByteString> keys, Map<ByteString, String> problems, SourceState state)
       throws InterruptedException {
+    // A hash whose fields' expiry times cannot be copied is reported too.
     Map<ByteString, String> all =
         new LinkedHashMap<>(copy.hashesLosingFieldExpiry(database, keys, state));
     all.putAll(problems);
@@ -139,6 +141,7 @@ final class KeyspacePass {
       throws InterruptedException {
     Map<ByteString, String> problems = new LinkedHashMap<>(copy.write(database, keys, false));
     List<ByteString> written = keys.stream().filter(key -> !problems.containsKey(key)).toList();
+    // The source counts as replaced if it has restarted or failed over since the scan began.
     if (!written.isEmpty() && !copy.isSourceReplaced()) {
       List<ByteString> stillDiffering = copy.findDiffering(database, written);
       stillDiffering.forEach(key -> problems.put(key, Findings.KEEPS_DIFFERING));

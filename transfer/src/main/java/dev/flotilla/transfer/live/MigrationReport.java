@@ -38,7 +38,10 @@ public final class MigrationReport {
     return jsonResult;
   }
 
-  /** Warns, before the cutover, that a key cannot be copied. Each key is reported only once. */
+  /**
+   * Warns, before the cutover, that a key cannot be copied, unless the key merely differs again
+   * after each copy. Each key is reported only once.
+   */
   void warnOnce(DatabaseKey key, String reason) {
     if (!reason.equals(Findings.KEEPS_DIFFERING)
         && warnedKeys.size() < MAX_REPORTED_KEYS
@@ -101,6 +104,8 @@ public final class MigrationReport {
       boolean hadKeys,
       boolean prunes) {
     blockers.forEach(host::printProblem);
+    // The outcome has one Findings (the comparison's counts) per shard (the keys of one Redis
+    // master).
     long omitted = outcome.sum(Findings::omittedKeys);
     long targetOnlyKeys = outcome.sum(Findings::targetOnlyCount);
     boolean mayEvict = outcome.any(shard -> shard.mayEvict);

@@ -35,6 +35,7 @@ final class PassProgress {
     long keys = 0;
     Set<RedisEndpoint> counted = new HashSet<>();
     for (ChangeReplicator shard : shards) {
+      // A shard's "copy" transfers its keys, and retries through outages.
       RedisSource source = shard.copy.source;
       if (counted.add(source.server)) {
         keys += shard.copy.withRetries(source::countKeys);

@@ -138,6 +138,7 @@ public final class RedisMigration implements AutoCloseable {
     for (ChangeReplicator shard : shards) {
       CopyTarget target = shard.copy.target;
       for (int database : shard.copy.scope.databasesBelow(target.databases())) {
+        // The visitor stops the scan at the first keys, which makes it return -1.
         if (shard.copy.scan(target.server(), database, _ -> false) >= 0) {
           continue;
         }

@@ -63,7 +63,8 @@ public sealed class RedisSource permits FlotillaSource {
     SortedSet<Integer> databases = state.listedDatabases();
     boolean isListed = !databases.isEmpty();
     databases.add(0);
-    // Some servers reply OK to any SELECT, but stay in their only database.
+    // Some servers reply OK to any SELECT, but stay in their only database. Detect them with an
+    // invalid number; select() returns the server's error, if any.
     boolean hasMore = server.select(-1).isPresent();
     for (int next = 1; hasMore && (!isListed || next < CommandContext.DATABASES); next++) {
       Optional<String> refusal =

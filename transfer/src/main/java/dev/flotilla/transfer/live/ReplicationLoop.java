@@ -49,6 +49,7 @@ final class ReplicationLoop {
   private void replicate() throws InterruptedException {
     long start = host.nanoTime();
     for (ChangeReplicator shard : shards) {
+      // Does not wait for the latest changes, and lets expensive large keys be postponed.
       shard.collectChanges(false);
       shard.repairDirtyKeys(false);
     }
@@ -97,8 +98,8 @@ final class ReplicationLoop {
   }
 
   /**
-   * Returns why the shards cannot be verified in advance, so that the cutover must compare all
-   * keys.
+   * Returns why the shards cannot be verified while the application writes, such as incomplete
+   * change notifications. The cutover must then compare all keys.
    */
   Optional<String> unverifiableReason() {
     return shards.stream().flatMap(shard -> shard.unverifiableReason().stream()).findFirst();

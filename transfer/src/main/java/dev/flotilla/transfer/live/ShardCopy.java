@@ -151,7 +151,8 @@ public final class ShardCopy implements AutoCloseable {
       try {
         return step.run();
       } catch (OutageException | RefusalException e) {
-        // A demoted master refuses commands with MOVED or READONLY.
+        // A demoted master refuses commands with MOVED or READONLY, so a refusal is retried if
+        // poll() has switched to a new master.
         if (!failovers.poll() && e instanceof RefusalException) {
           throw e;
         }
@@ -380,6 +381,7 @@ public final class ShardCopy implements AutoCloseable {
       return new HashMap<>();
     }
     RedisLink link = server.inDatabase(database);
+    // Each key starts as an absent placeholder, which the read fills in.
     return directReads.read(
         database,
         names.stream()

@@ -34,7 +34,12 @@ final class TargetChanges implements AutoCloseable {
   private final RedisEndpoint server;
   private final RedisScope scope;
   private @Nullable ChangeSubscription subscription;
+
+  /**
+   * How often the main connection had been opened when tracking began. A reconnect ends tracking.
+   */
   private long connection;
+
   private long evictedKeys;
 
   /**

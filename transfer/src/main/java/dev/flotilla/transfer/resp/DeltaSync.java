@@ -153,6 +153,7 @@ public final class DeltaSync {
     // source's highest deleted id was trimmed during the read, and is removed when that trim is
     // replicated.
     TreeStream.Id maxDeleted = original.stream().header().maxDeletedId();
+    // The count of added entries is -1 if the source does not report it.
     boolean leavesEntries =
         original.stream().header().entriesAdded() >= 0
             && surplus.removeIf(element ->

@@ -126,7 +126,8 @@ public final class RespKey {
     pipeline.run();
     copies.forEach(key -> key.requestFieldExpiry(pipeline));
     pipeline.run();
-    // The copy of an absent key may be a hash that is about to lose its last field.
+    // If the target has a key that the source lacks, read it with its real type: a hash whose
+    // fields are all about to expire does not count as a difference.
     copies.replaceAll(copy ->
         copy.type == KeyType.UNKNOWN && copy.fieldExpiry.isEnabled() ? copy.reopenAt(link) : copy);
     return copies;

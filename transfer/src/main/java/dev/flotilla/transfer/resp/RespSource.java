@@ -31,6 +31,8 @@ public final class RespSource implements KeySource {
       RespKey key = keys.next();
       KeyType type = key.type();
       if (type != null) {
+        // The zeros are the revision and the line number in a file, which a Redis key does not
+        // have.
         return new SourceKey(
             RedisKeys.of(database, key.name()),
             type,

@@ -6,10 +6,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The clock of a server in a live migration of keys from a source to a target server, usually the
- * target's, extrapolated from one TIME reply. Key expiry times and stream delivery times are
- * expressed on the target's clock. A target that rejects TIME is sent TTLs instead of absolute
- * times.
+ * A Redis-compatible server's clock, extrapolated from one TIME reply. A live migration of keys
+ * between servers expresses expiry times and stream delivery times on the target server's clock. A
+ * target that rejects TIME is sent TTLs instead of absolute times.
  */
 public final class TargetClock implements LongSupplier {
   private final LongSupplier nanoTime;

@@ -113,7 +113,8 @@ final class GroupCache {
   }
 
   ReadJournal.Builder newRequest() {
-    // An empty request would ask only for the term.
+    // Without a cursor, send the dummy position 1: a message of only zeros is empty on the wire,
+    // and an empty roll call asks only for the term.
     return servedSlots.addTo(
         ReadJournal.newBuilder().setJournal(logId).setPosition(logId == 0 ? 1 : position),
         lastSentNanos);
@@ -214,8 +215,8 @@ final class GroupCache {
         state == RecordCache.State.SPECULATIVE
             && record.isPresent()
             && cache.changeRevision(address) > record.changeRevision();
-    // An already cached record keeps its fill number, because a read of several groups may use only
-    // records that were cached before it began.
+    // An already cached record keeps its fill number. Groups are confirmed at different instants,
+    // so an atomic read of several may use only records that were cached before it began to wait.
     if (state != RecordCache.State.FILLED && !isOvertaken) {
       cache.put(hash, key, group, fillNumber, RecordCache.State.FILLED, record);
     }

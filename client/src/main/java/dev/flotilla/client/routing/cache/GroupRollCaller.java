@@ -244,7 +244,7 @@ final class GroupRollCaller {
     // A speculative record is the unconfirmed result of this balancer's own write. A read's later
     // rounds fetch all its keys, because the hottest keys change in every round. The exception is
     // an atomic read of several groups, which needs older records: those cached before it began to
-    // wait.
+    // wait. Once confirmed, these were all current at that one instant.
     return cache.state(address) == RecordCache.State.SPECULATIVE
         || (lookup.rounds > 1 && !lookup.needsOlderRecords);
   }
@@ -395,7 +395,8 @@ final class GroupRollCaller {
   }
 
   /**
-   * Copies this group's records into the read. Returns false if the read needs the ordinary path.
+   * Copies this group's records into the read, skipping speculative ones. Returns false if the read
+   * needs the ordinary path. {@code groupMillis} is the leader's clock, by which keys expire.
    */
   private boolean copyRecords(Lookup lookup, RollCallRound round) {
     lookup.groupMillis = Math.max(lookup.groupMillis, groupCache.groupMillis());

@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
  * the oldest array is reused, and a record that is read shortly before that is appended again.
  *
  * <p>A record's <i>address</i> is its offset in all bytes ever appended, and is valid until the
- * next {@link #put} or {@link #read}. Its <i>fill number</i> identifies the leader's response that
- * brought it.
+ * next {@link #put} or {@link #read}. Its <i>fill number</i> is the sequence number of the leader's
+ * response that brought it, so a caller can invalidate all older records by raising {@code
+ * minFillNumber}.
  */
 final class RecordCache {
   static final long NONE = -1;

@@ -50,6 +50,7 @@ public final class RollCalls {
    */
   private static final int MAX_ROUNDS = 3;
 
+  /** The interval of the periodic check, which hedges slow rounds and detects stalled ones. */
   static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /**
@@ -94,8 +95,8 @@ public final class RollCalls {
   private @Nullable Layout ownersLayout;
 
   /**
-   * The number of leader responses so far. Each cached record has the number of the response that
-   * brought it.
+   * The number of leader responses so far. A record is "filled" if such a response brought it, and
+   * has that response's number.
    */
   private long fillNumber;
 
@@ -134,7 +135,8 @@ public final class RollCalls {
   }
 
   /**
-   * Returns how old the records of {@link #readStale} may be, with this round trip to the nodes.
+   * Returns how old the records of {@link #readStale} may be. A long round-trip time to the nodes
+   * is added to the bound, up to a limit.
    */
   public static long staleBoundNanos(long roundTripNanos) {
     return STALE_BOUND.toNanos()
@@ -238,8 +240,8 @@ public final class RollCalls {
     if (layout != ownersLayout) {
       ownersLayout = layout;
       Arrays.fill(owners, null);
-      // A group without slots stays, because a second instance would track the group's
-      // invalidations separately but share its cached records.
+      // Keep even a group without slots: if it were reopened, two GroupRollCallers would track
+      // invalidations separately for the same cached records.
       groups.keySet().retainAll(layout.groups().stream().map(GroupView::id).toList());
     }
     return layout;

@@ -40,7 +40,9 @@ final class BatchCall {
   /** The limit on a batch's keys and values. A larger write is sent individually. */
   static final int MAX_BYTES = 64 << 10;
 
+  /** Sends each request to its group's leader, and retries it. */
   private final Router router;
+
   private final CallOptions options;
   private final long startNanos;
 
@@ -101,9 +103,9 @@ final class BatchCall {
     private int bytes;
 
     /**
-     * The slot that stores the batch's retry session (a client session for deduplication). Choosing
-     * the lowest makes a client's batches share few sessions, so each batch evicts the stored
-     * results of earlier ones.
+     * The slot that stores the batch's retry session (a client session for deduplication). A
+     * session drops acknowledged results when it is used again, so choosing the lowest slot, which
+     * batches often share, frees them sooner.
      */
     private int lowestSlot = Slots.COUNT;
 

@@ -36,6 +36,7 @@ final class CachedCall extends Lookup {
   /**
    * Creates a call.
    *
+   * @param router sends the read to its group's leader if the cache cannot serve it
    * @param options the call's options, with a non-zero timeout
    */
   CachedCall(Router router, KvRequest.Read read, CallOptions options) {

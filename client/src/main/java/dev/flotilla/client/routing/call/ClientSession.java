@@ -5,9 +5,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The client's side of a Raft client session: the client id and sequence numbers that make a
- * router's retries to one group exactly-once. Numbers below the lowest in flight are never sent
- * again, so the state machine drops their results and rejects delayed duplicates.
+ * The client's side of a Raft client session: the client id and sequence numbers that make retried
+ * commands to one group exactly-once. Numbers below the lowest in flight are never sent again, so
+ * the state machine drops their results and rejects delayed duplicates.
  *
  * <p>Each group has a separate session, because the slowest command holds back the lowest number,
  * and a group without a leader must not delay the clean-up in others. A command whose slot migrates

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
 
 /**
  * Combines the writes of independent callers into batches (group commit), which need one
- * deduplication record and one request per group instead of one per write. Thread-safe.
+ * deduplication record and one request per group instead of one per write. The {@link Router} sends
+ * each request to its group's leader. Thread-safe.
  */
 final class CombinedWrites {
   private record Pending(

@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The router's state for one group: its members, leader discovery, retry session (a client session
- * for deduplication), retry budgets, circuit breaker and in-flight limits.
+ * The state for routing requests to one group: its members, leader discovery, client session for
+ * deduplication, retry budgets, circuit breaker and in-flight limits.
  */
 final class GroupRoute {
   /**
@@ -31,6 +31,7 @@ final class GroupRoute {
   /** The limit on the bytes of requests in flight, which are kept in memory for retries. */
   static final long MAX_IN_FLIGHT_BYTES = 128L << 20;
 
+  /** The maximum distance between the session's oldest and newest sequence numbers in flight. */
   private static final int SESSION_WINDOW = 1 << 18;
 
   final int id;

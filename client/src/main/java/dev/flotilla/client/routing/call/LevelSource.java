@@ -4,7 +4,8 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Refreshes the feature level (the cluster-wide version that enables new formats) before a router
- * rejects a request that needs a higher level. Thread-safe.
+ * (the component that sends each request to its group's leader) rejects a request that needs a
+ * higher level. Thread-safe.
  */
 public interface LevelSource {
   /** The source for a router whose feature level is always up to date. */

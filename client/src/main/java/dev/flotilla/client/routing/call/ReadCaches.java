@@ -4,8 +4,8 @@ import dev.flotilla.client.routing.cache.RollCalls;
 import java.util.function.Consumer;
 
 /**
- * Gives the router access to a balancer's linearizable read caches ({@link RollCalls}), of which
- * each event loop has one.
+ * Provides a balancer's linearizable read caches, one per event loop. The cache class, {@link
+ * RollCalls}, is named after the ReadIndex-style quorum checks that validate its entries.
  */
 public interface ReadCaches {
   /**

@@ -13,9 +13,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The retry state of a request: why it waits between two attempts, for how long, and what it
- * reports if the wait never ends. Immutable, so a {@link RouteCall} reads it under its monitor and
- * uses it outside the monitor.
+ * The retry state of a request that the {@link Router} sends to a Raft group: why it waits between
+ * two attempts, for how long, and what it reports if the wait never ends. Immutable, so a {@link
+ * RouteCall} (the request in flight) reads it under its monitor and uses it outside the monitor.
  *
  * <p>A request waits in one of two ways. After a <i>fault</i> it backs off, and has a limited
  * number of attempts. For a <i>handover</i> (a slot migration, the release of a locked key, or a

@@ -37,7 +37,9 @@ import org.jspecify.annotations.Nullable;
  * never held during calls to other objects.
  */
 final class RouteCall<A extends GroupAnswer> {
+  /** Holds what all calls share: the routing table, the known leaders and the connections. */
   private final Router router;
+
   private final GroupRequest<A> request;
 
   /** The encoded request, which changes between attempts only for a read. */
@@ -52,7 +54,10 @@ final class RouteCall<A extends GroupAnswer> {
   private final RetryPolicy retryPolicy;
   private final CompletableFuture<A> answer = new CompletableFuture<>();
 
-  /** The group that admitted the request. Written under the monitor, never after completion. */
+  /**
+   * The group whose in-flight limits count the request, until {@code withdraw} or {@code release}.
+   * Written under the monitor, never after completion.
+   */
   private volatile GroupRoute group;
 
   /** Whether the first attempt (step 1) was a stale read sent to a nearby replica. */
@@ -96,6 +101,7 @@ final class RouteCall<A extends GroupAnswer> {
     return answer;
   }
 
+  /** Returns the token bucket into which new requests deposit, and from which retries spend. */
   private RetryBudget retries() {
     return request.largeAnswer() ? group.largeRetries : group.retries;
   }

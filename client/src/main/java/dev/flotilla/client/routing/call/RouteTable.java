@@ -24,11 +24,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The router's layout (the groups, their members and the owner of each slot), with one {@link
- * GroupRoute} per group. Both are replaced together, so a request reads them without a lock and
- * always finds a route for the owner of its slot. The layout also has the feature level (the
- * cluster-wide version that enables new formats), and says whether moves (slot migrations) are
- * allowed.
+ * The layout (the groups, their members and the owner of each slot) by which a client routes
+ * requests, with one {@link GroupRoute} (the state for reaching a group's leader) per group. Both
+ * are replaced together, so a request reads them without a lock and always finds a route for the
+ * owner of its slot. The layout also has the feature level (the cluster-wide version that enables
+ * new formats), and says whether moves (slot migrations) are allowed.
  */
 final class RouteTable implements LiveLayout {
   /** A layout and its routes, in ascending order of group id. */
@@ -112,8 +112,8 @@ final class RouteTable implements LiveLayout {
     }
     SortedMap<Integer, GroupRoute> routes = new TreeMap<>();
     if (next.level() < Levels.V0_2) {
-      // No group is removed at this feature level, so one that is missing is known from
-      // configuration only.
+      // Groups cannot be removed at this feature level, so keep the configured groups that the new
+      // layout omits.
       routes.putAll(state.routes);
     }
     for (GroupView group : next.groups()) {

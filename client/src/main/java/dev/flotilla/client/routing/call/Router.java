@@ -138,7 +138,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
     return executeAtLeader(request, call);
   }
 
-  /** Makes linearizable single-key reads try these caches first. */
+  /**
+   * Makes linearizable single-key reads try the balancer's record caches before querying the
+   * leader.
+   */
   public void setReadCaches(ReadCaches readCaches) {
     caches = readCaches;
   }

@@ -6,7 +6,8 @@ import dev.flotilla.client.routing.request.Op;
 import dev.flotilla.client.routing.request.RetryReason;
 
 /**
- * Receives the router's events, for metrics. Called on the hot path, from any thread; must be fast.
+ * Receives metrics events from the router, which sends each request to its group's leader. Called
+ * on the hot path, from any thread; must be fast.
  */
 public interface RouterEvents {
   RouterEvents NONE = new RouterEvents() {};
@@ -24,7 +25,9 @@ public interface RouterEvents {
 
   default void retried(int group, RetryReason reason) {}
 
-  /** Records that a transaction attempt must wait for others of this router that hold its keys. */
+  /**
+   * Records that a transaction attempt must wait for this router's other attempts on the same keys.
+   */
   default void attemptQueued() {}
 
   /** Records the start of a transaction attempt, whether the first or a retry. */

@@ -10,8 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.random.RandomGenerator;
 
 /**
- * The view of a {@link Router} that its transaction coordinator uses to send steps (the individual
- * requests of a two-phase commit or snapshot read).
+ * The view of a {@link Router} (which sends each request to its group's leader) that the
+ * transaction coordinator uses to send steps (the individual requests of a two-phase commit or
+ * snapshot read).
  */
 public final class StepRouter {
   /** The limit on the bytes of the requests in flight to one group. */

@@ -8,8 +8,8 @@ import dev.flotilla.proto.client.v1.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a {@link RawRequest} to the router, passing the bytes of the request and the response
- * through unchanged.
+ * Adapts a {@link RawRequest} to the router (the component that sends each request to its group's
+ * leader), passing the bytes of the request and the response through unchanged.
  */
 public record BytesRequest(RawRequest request) implements GroupRequest<RawAnswer> {
   @Override

@@ -9,7 +9,8 @@ import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request as the router sends it, whatever the group's state machine.
+ * A request to one Raft group, whatever its state machine. The router is the component that sends
+ * such requests to the group's leader and retries them.
  *
  * @param <A> the answer type, which includes {@link KvAnswer.Failed}
  */
@@ -64,8 +65,8 @@ public interface GroupRequest<A extends GroupAnswer> {
   }
 
   /**
-   * Returns whether the request waits for a slot migration to end, even if it has certainly had no
-   * effect so far.
+   * Returns whether the request waits while its slot is migrating, instead of failing. A request
+   * that may already have taken effect always waits.
    */
   default boolean waitsForMigration() {
     return true;
@@ -79,7 +80,8 @@ public interface GroupRequest<A extends GroupAnswer> {
   ByteString encode(@Nullable CallerIdentity identity);
 
   /**
-   * Returns the bytes for the next attempt, after an attempt found its key locked.
+   * Returns the bytes for the next attempt, after an attempt found its key locked by a transaction.
+   * A read adds that lock's identity, so that it can ignore later locks and does not starve.
    *
    * @param sent the bytes of the last attempt
    */

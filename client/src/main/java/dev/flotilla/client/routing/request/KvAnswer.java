@@ -198,8 +198,9 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param next the key at which the next page begins, or null on the last page
    * @param epoch the slot table version of the group's last slot migration, or 1 before the first
    * @param frozen whether keys are omitted because a migration is handing their slots over
-   * @param messagesPerDelete in a names-only page, the number of messages that deleting one of its
-   *     keys is likely to send to a watcher
+   * @param messagesPerDelete the number of notifications that a watcher is likely to receive if one
+   *     of these keys is deleted, by which bulk deletions are throttled; set only if just the keys'
+   *     names were requested
    */
   record Keys(
       int group,

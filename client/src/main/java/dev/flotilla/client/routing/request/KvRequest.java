@@ -22,13 +22,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to the sharded store. Its kinds differ in how they are routed. An operation on a key is
- * a message of kv.proto that passes through unchanged; its {@link Operation} describes it.
+ * A request to the sharded store. Its kinds differ in how the router (the component that sends a
+ * request to its group's leader) handles them. An operation on a key is a message of kv.proto that
+ * passes through unchanged; its {@link Operation} describes it.
  */
 public sealed interface KvRequest {
   /** The response size up to which a caller need not reserve memory before a read. */
   int SMALL_RESPONSE_BYTES = 16 << 10;
 
+  /** Returns the type of operation, for metrics and the audit log. */
   Op op();
 
   /** Returns the keys for which the caller needs permissions. */

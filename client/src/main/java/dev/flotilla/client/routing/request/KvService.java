@@ -53,8 +53,8 @@ public interface KvService {
 
   /**
    * Sends one step (a request of a two-phase commit) of a transaction that is too large for one log
-   * entry, and that the caller coordinates. Only a router supports this. The default failure has no
-   * group or term.
+   * entry, and that the caller coordinates. Only the implementation that sends directly to the
+   * groups' leaders supports this. The default fails, with 0 as the group id and term.
    */
   default CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
     return CompletableFuture.completedFuture(

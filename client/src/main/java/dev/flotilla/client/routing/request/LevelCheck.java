@@ -8,8 +8,8 @@ import dev.flotilla.proto.operation.QueryOperation;
 /**
  * Checks that the cluster has reached the feature level (the cluster-wide version that enables new
  * formats) that a request needs. A replica of an older release would skip the operation, or a field
- * of it, and diverge. The level is stored in the metadata group, {@code meta}, and reaches the
- * router with the layout (the routing metadata).
+ * of it, and diverge. The level is stored in the metadata group, {@code meta}, and reaches clients
+ * and balancers with the layout (the routing metadata).
  */
 public final class LevelCheck {
   public static final String UNKNOWN_LEVEL_MESSAGE =

@@ -11,8 +11,8 @@ public sealed interface MvccRequest {
   /**
    * A write.
    *
-   * @param command the command without a client id and sequence number, which the router or the
-   *     {@code CallOptions} supply
+   * @param command the command without a client id and sequence number, which deduplicate retries
+   *     and are added on sending, from the {@code CallOptions} if set there
    */
   record Execute(int group, Command command) implements MvccRequest {}
 

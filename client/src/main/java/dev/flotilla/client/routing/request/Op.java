@@ -26,7 +26,8 @@ public final class Op {
   /** A transaction without writes. */
   public static final Op SNAPSHOT = new Op("snapshot", false);
 
-  // Requests that are already encoded and opaque to the router. Only the control plane sends them.
+  // Requests that are already encoded, and are forwarded without being parsed. Only the control
+  // plane sends them.
   static final Op RAW_COMMAND = new Op("raw_command", true);
   static final Op RAW_QUERY = new Op("raw_query", false);
 

@@ -3,7 +3,10 @@ package dev.flotilla.client.routing.request;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 
-/** A request that is already encoded for a group's state machine, and is opaque to the router. */
+/**
+ * A request that is already encoded for a group's state machine, and is sent to the group
+ * unchanged.
+ */
 public sealed interface RawRequest {
   int group();
 

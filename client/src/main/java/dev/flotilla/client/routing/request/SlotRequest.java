@@ -57,7 +57,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int bytes() {
     return request instanceof KvRequest.Write write
-        // The size that counts against the router's limit on bytes in flight.
+        // The size that counts against the sender's limit on bytes in flight.
         ? write.operation().budgetBytes(write.message())
         : 0;
   }
@@ -79,8 +79,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.Read read when read.consistency() == Consistency.STALE ->
           read.message().toBuilder().setIgnoresLocks(true).build().toByteString();
       case KvRequest.Read read -> read.message().toByteString();
-      // The infix is a substring filter on keys. followsMoves and knowsTypes declare that the
-      // caller handles slot migrations and Redis collections.
+      // The infix is a substring filter on keys. followsMoves promises that the caller checks each
+      // page for a concurrent slot migration, which could hide keys. knowsTypes promises that it
+      // can tell Redis collections from strings.
       case KvRequest.Scan scan ->
           Query.newBuilder()
               .setList(

@@ -18,11 +18,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A single request of a two-phase commit or snapshot read, such as a Prepare. The response is a
- * {@link StepAnswer} or {@link KvAnswer.Failed}. The router does not wait for a lock or a slot
- * migration, because only the coordinator knows whether it may keep other locks meanwhile, and
- * whether the step's slots still belong to one group.
+ * {@link StepAnswer} or {@link KvAnswer.Failed}. A step that meets a lock or a slot migration is
+ * not retried automatically, because only the coordinator knows whether it may keep other locks
+ * meanwhile, and whether the step's slots still belong to one group.
  *
  * @param slot the slot by which the step is routed, which is any of its slots
+ * @param largeAnswer whether the response may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}
  */
 public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
     implements GroupRequest<GroupAnswer> {

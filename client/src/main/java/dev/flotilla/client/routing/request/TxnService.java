@@ -4,7 +4,10 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import java.util.concurrent.CompletableFuture;
 
-/** Executes the transactions of a router. Thread-safe. Futures always complete normally. */
+/**
+ * Executes transactions for a router (the component that sends each request to its group's leader).
+ * Thread-safe. Futures always complete normally.
+ */
 public interface TxnService {
   /**
    * A service that rejects all transactions, for a router that sends none, such as the control

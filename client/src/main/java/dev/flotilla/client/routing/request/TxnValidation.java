@@ -54,8 +54,8 @@ final class TxnValidation {
     if (!operation.isAllowedInTransaction()) {
       return "a transaction cannot have the operation " + operation.label();
     }
-    // Only these two modes, in which the router or the caller orders transactions that share keys,
-    // allow writes.
+    // Only these two modes allow writes. Transactions that share keys wait for each other in this
+    // process (QUEUED), or are ordered by the caller (ORDERED).
     if (mode != Mode.QUEUED && mode != Mode.ORDERED && !operation.isReadOnly()) {
       return "a read cannot have the operation " + operation.label();
     }

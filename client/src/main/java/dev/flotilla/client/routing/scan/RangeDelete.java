@@ -67,7 +67,10 @@ public final class RangeDelete {
     this.timer = timer;
   }
 
-  /** Creates a deletion for a service that reaches the groups directly. */
+  /**
+   * Creates a deletion that lists keys by querying each group through {@code router} and merging
+   * the results.
+   */
   public RangeDelete(
       KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
     this(router, new MergingScan(router, ticker, timer), ticker, timer);
@@ -145,8 +148,8 @@ public final class RangeDelete {
     return Objects.requireNonNullElseGet(before.prefetched, () -> list(range, limit, options))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Failed failed) {
-            // The prefetch may have been abandoned together with a request of the last step, so
-            // list again.
+            // A prefetched failure dates from the previous step, which the caller may be retrying,
+            // so list again.
             return before.prefetched == null
                 ? CompletableFuture.completedFuture(before.failed(failed))
                 : step(new Progress(before.deleted, range), limit, options, prefetches);

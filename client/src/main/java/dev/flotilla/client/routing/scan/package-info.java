@@ -1,6 +1,6 @@
 /**
- * Paginated scatter-gather over all groups, for scans and range deletes. The classes need only a
- * {@code KvService}, not the router itself.
+ * Paginated scatter-gather over all groups, for scans and range deletes. The classes work with any
+ * {@code KvService}.
  *
  * <p>Internal: may change at any time.
  */

@@ -30,12 +30,15 @@ final class LiveMemory {
     bytes += size;
   }
 
-  /** Marks a Lua value, an array of values, a frame or compiled code as reachable. */
+  /**
+   * Marks a Lua value, an array of values, a frame or compiled code as reachable. {@code
+   * budget.mark} returns false for objects that are already marked, or that all scripts share.
+   */
   void mark(@Nullable Object value) {
     if (value == null
         || value == LuaValues.NIL
         || value instanceof Double
-        || value instanceof ByteString // a script argument, accounted for elsewhere
+        || value instanceof ByteString // a script argument, charged when it is read
         || value instanceof Boolean) {
       return;
     }

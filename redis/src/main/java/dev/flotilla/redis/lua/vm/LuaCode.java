@@ -30,6 +30,8 @@ public record LuaCode(
   /**
    * Describes the source of an upvalue: a register of the enclosing function, or one of that
    * function's upvalues.
+   *
+   * @param isGlobals whether the upvalue is {@code _ENV}, the table of global variables
    */
   record Capture(String name, boolean register, int index, boolean isGlobals) {}
 

@@ -106,6 +106,8 @@ final class LuaInterpreter {
           if (results == FRAME_SWITCHED || results instanceof LuaCoroutine.Yielded) {
             return results;
           }
+          // store() and take() copy values to and from consecutive registers. A count of -1 means a
+          // variable number of values.
           frame.store(results, a, c - 1);
         }
         case Lua.OP_RETURN -> {

@@ -5,10 +5,7 @@ package dev.flotilla.redis.lua.vm;
  * userdata.
  */
 public abstract class LuaObject {
-  /**
-   * A deterministic substitute for the object's address, which is the same each time a script is
-   * rerun.
-   */
+  /** A substitute for the object's address, which is the same in every run of a script. */
   final int id;
 
   /**

@@ -51,6 +51,7 @@ final class Format1Payloads {
   private static byte[] convertCommands(byte[] frame) {
     Format1Commands.Builder commands = Format1Commands.newBuilder();
     CommandFrame.decode(frame).forEach(command -> commands.addCommands(parseCommand(command)));
+    // Wrap the entry's commands in one command that is marked as not coming from a client.
     return CommandFrame.encodeInternal(commands.build().toByteArray());
   }
 

@@ -154,6 +154,10 @@ final class Format1State {
     return new RecordWriter(value.length).writeByte(NEW_VERSION).writeBytes(rest).toArray();
   }
 
+  /**
+   * Converts a data record. The change count is the number of revisions from the last write of the
+   * value to the last change of the value or its TTL.
+   */
   private byte[] convertData(byte[] key, RecordReader old) {
     int userKeyBytes = key.length - KEY_PREFIX_BYTES;
     byte[] orderedIndexKey = RecordKeys.allocateWithPrefix(ORDERED_INDEX_PREFIX, userKeyBytes);
