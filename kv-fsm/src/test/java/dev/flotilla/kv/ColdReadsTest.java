@@ -46,7 +46,7 @@ final class ColdReadsTest {
         (_, method, arguments) -> {
           if (method.getName().equals("get")) {
             readAlone++;
-          } else if (method.getName().equals("getSome")) {
+          } else if (method.getName().equals("tryMultiGet")) {
             readTogether += ((List<?>) arguments[0]).size();
           }
           return method.invoke(engine, arguments);

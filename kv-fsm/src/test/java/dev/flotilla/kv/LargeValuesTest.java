@@ -50,7 +50,7 @@ final class LargeValuesTest {
   private KvReplica open(KvEngine engine) {
     InvocationHandler counter =
         (_, method, arguments) -> {
-          if (method.getName().equals("getSome")) {
+          if (method.getName().equals("tryMultiGet")) {
             for (Object key : (List<?>) arguments[0]) {
               count(engine.get((byte[]) key));
             }

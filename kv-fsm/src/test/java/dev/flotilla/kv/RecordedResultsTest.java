@@ -192,7 +192,17 @@ final class RecordedResultsTest {
 
   private void inspect(KvReplica replica) {
     noteRecords("records", replica.engine);
-    note("states", replica.machine.audit().toString().getBytes(UTF_8));
+    StateAudit audit = replica.machine.audit();
+    // The recorded hash covers the text that release 0.3.0 printed for an audit.
+    String text =
+        "StateAudit[stateHash=%s, keys=%s, keyBytes=%s, indexed=%s, expected=%s]"
+            .formatted(
+                audit.stateHash(),
+                audit.keys(),
+                audit.keyBytes(),
+                audit.actualIndexHash(),
+                audit.expectedIndexHash());
+    note("states", text.getBytes(UTF_8));
     Survey.Builder survey = Survey.newBuilder().addSlots(MoveSteps.SLOT);
     note(
         "queries",

@@ -71,7 +71,7 @@ public record S3Settings(
     /** Omits the proxy URLs, which may contain passwords. */
     @Override
     public String toString() {
-      return "Route[" + caBundle + "]";
+      return "NetworkSettings[" + caBundle + "]";
     }
   }
 

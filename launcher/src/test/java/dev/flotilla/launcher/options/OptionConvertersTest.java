@@ -110,6 +110,6 @@ final class OptionConvertersTest {
 
   private static RestoreOptions restoreOptions(String flag, String value) {
     return (RestoreOptions)
-        parse("restore", "backups", flag, value).mixins().get("restore").userObject();
+        parse("restore", "backups", flag, value).mixins().get("restoreOptions").userObject();
   }
 }

@@ -35,7 +35,7 @@ public final class Pops {
       Options options = new Options(arguments, index);
       List<ByteString> keys =
           options.next(options.integer(1, Long.MAX_VALUE, "ERR numkeys should be greater than 0"));
-      boolean fromEnd = isEnd(options.next(), start, end);
+      boolean fromEnd = isSecondKeyword(options.next(), start, end);
       long count =
           options.take("COUNT")
               ? options.integer(1, Long.MAX_VALUE, "ERR count should be greater than 0")
@@ -46,14 +46,14 @@ public final class Pops {
   }
 
   /**
-   * Returns true if the argument is the {@code end} keyword, and false if it is the {@code start}
-   * keyword. Anything else is a syntax error.
+   * Returns true if the argument is the {@code second} keyword, and false if it is the {@code
+   * first} keyword. Anything else is a syntax error.
    */
-  public static boolean isEnd(ByteString argument, String start, String end) {
-    if (Arguments.is(argument, start)) {
+  public static boolean isSecondKeyword(ByteString argument, String first, String second) {
+    if (Arguments.is(argument, first)) {
       return false;
     }
-    if (Arguments.is(argument, end)) {
+    if (Arguments.is(argument, second)) {
       return true;
     }
     throw Errors.syntax();

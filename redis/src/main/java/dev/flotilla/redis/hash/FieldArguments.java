@@ -28,7 +28,7 @@ final class FieldArguments {
   OptionalLong deadline = OptionalLong.empty();
 
   /** Whether the PERSIST option of HGETEX or the KEEPTTL option of HSETEX was given. */
-  boolean hasTtlKeyword;
+  boolean hasPersistOrKeepTtl;
 
   /** The conditions on each field's expiry time or, for HSETEX, on the existence of the key. */
   final Set<ExpiryCondition> conditions = EnumSet.noneOf(ExpiryCondition.class);
@@ -125,12 +125,12 @@ final class FieldArguments {
     if (scale == null && !Arguments.is(argument, ttlKeyword)) {
       throw unknownArgument(argument);
     }
-    if (hasTtlKeyword || deadline.isPresent()) {
+    if (hasPersistOrKeepTtl || deadline.isPresent()) {
       throw new CommandError(
           "ERR Only one of EX, PX, EXAT, PXAT or " + ttlKeyword + " arguments can be specified");
     }
     if (scale == null) {
-      hasTtlKeyword = true;
+      hasPersistOrKeepTtl = true;
     } else {
       readDeadline(scale);
     }

@@ -72,7 +72,7 @@ final class FieldWrites {
         parsed.fields,
         field -> {
           // The TTL keyword is PERSIST in HGETEX, and KEEPTTL in HSETEX.
-          if (parsed.hasTtlKeyword) {
+          if (parsed.hasPersistOrKeepTtl) {
             persist(field);
           } else {
             parsed.deadline.ifPresent(deadline -> expire(field, deadline));
@@ -106,7 +106,7 @@ final class FieldWrites {
       if (parsed.deadline.isPresent()) {
         expire(new HashField(name, value), parsed.deadline.getAsLong());
       } else {
-        hash.put(name, value, parsed.hasTtlKeyword ? hash.deadlineOf(name) : 0);
+        hash.put(name, value, parsed.hasPersistOrKeepTtl ? hash.deadlineOf(name) : 0);
       }
     }
     if (!hash.exists() && hash.isEmpty()) {

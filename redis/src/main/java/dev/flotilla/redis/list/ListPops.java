@@ -137,9 +137,10 @@ final class ListPops {
     static final Ends RIGHT_TO_LEFT = new Ends(true, false);
 
     static Ends parse(List<ByteString> arguments) {
-      // isEnd() is false for LEFT and true for RIGHT, and rejects any other argument.
+      // isSecondKeyword() is false for LEFT and true for RIGHT, and rejects any other argument.
       return new Ends(
-          Pops.isEnd(arguments.get(3), LEFT, RIGHT), Pops.isEnd(arguments.get(4), LEFT, RIGHT));
+          Pops.isSecondKeyword(arguments.get(3), LEFT, RIGHT),
+          Pops.isSecondKeyword(arguments.get(4), LEFT, RIGHT));
     }
   }
 

@@ -62,7 +62,7 @@ final class ListSearches {
 
   private static Reply linsert(CommandContext context, List<ByteString> arguments) {
     // Parses the keyword: false for BEFORE, true for AFTER, and otherwise a syntax error.
-    boolean after = Pops.isEnd(arguments.get(2), "BEFORE", "AFTER");
+    boolean after = Pops.isSecondKeyword(arguments.get(2), "BEFORE", "AFTER");
     TreeList list = TreeList.open(context, arguments.get(1));
     if (!list.exists()) {
       return Reply.ZERO;

@@ -106,7 +106,7 @@ final class DeterminismTest {
     String memo = "is a memo of states that is asked, never walked";
     HARMLESS.put(
         "dev/flotilla/history/LinearizationSearch may order a hash table by the hash of"
-            + " Ldev/flotilla/history/LinearizationSearch$Placed<TS;",
+            + " Ldev/flotilla/history/LinearizationSearch$MemoKey<TS;",
         memo);
     HARMLESS.put(
         "dev/flotilla/redis/lua/vm/LiveMemory refers to java/util/IdentityHashMap",

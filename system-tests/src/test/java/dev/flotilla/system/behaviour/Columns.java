@@ -16,6 +16,10 @@ final class Columns {
   /** Heads have no lower-case letters, and at least two spaces separate them. */
   private static final Pattern HEADS = Pattern.compile("[A-Z][^a-z]* {2}[^a-z]+");
 
+  /** Releases without {@code flotilla quota} complain about its option instead of its name. */
+  private static final String UNKNOWN_COMMAND =
+      "Unmatched argument.* index 0:|Unknown option: '--bytes'";
+
   private Columns() {}
 
   /**
@@ -39,7 +43,7 @@ final class Columns {
     if (tables.isEmpty() && answer.facts().path("exit").asInt(0) != 0) {
       assertThat(answer.facts().path("err").toString())
           .as("the error of %s", answer.step())
-          .containsPattern("Unmatched argument.* index 0:");
+          .containsPattern(UNKNOWN_COMMAND);
     }
     return tables;
   }

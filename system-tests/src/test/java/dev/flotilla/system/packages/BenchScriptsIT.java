@@ -46,6 +46,10 @@ final class BenchScriptsIT {
           new Script("bench/watching/run --clients 4 --rounds 1" + BRIEFLY, "feed"),
           new Script("bench/run transactions --rivals none --rounds 1" + BRIEFLY, "two groups"),
           new Script("bench/run redis --only set,waking --rivals none --rounds 1" + BRIEFLY, "SET"),
+          new Script(
+              "bench/run redis --against \"$0\" --only multi --no-baselines --rivals none --interleave 1 --rounds 5"
+                  + BRIEFLY,
+              "; mean "),
           new Script("bench/run growth --only idle --rounds 1" + BRIEFLY, "without a request"),
           new Script("bench/run release --help", "Reruns these parts"),
           new Script("bench/backup/run --keys 2000 --groups 1 --rounds 1" + BRIEFLY, "restore"));
