@@ -79,7 +79,7 @@ final class RedisCommandRecorderTest {
     TopReport top = port.lone().load.top(Permissions.ALL, 5).join();
     TopReport.Key largest = top.keysByBytes().getFirst();
     assertThat(largest.name().key()).isEqualTo("redis/0/large");
-    assertThat(List.of(largest.rates(), top.scripts().getFirst().rates(), top.total()))
+    assertThat(List.of(largest.rates(), top.users().getFirst().rates(), top.total()))
         .allSatisfy(rates -> {
           assertThat(rates.calls()).isEqualTo(1);
           assertThat(rates.bytes()).isBetween(3L << 20, (3L << 20) + 1_000);
