@@ -52,6 +52,8 @@ final class BenchScriptsIT {
               "; mean "),
           new Script("bench/run growth --only idle --rounds 1" + BRIEFLY, "without a request"),
           new Script("bench/run release --help", "Reruns these parts"),
+          new Script("bench/run migration --help", "Migrates data from Redis"),
+          new Script("bench/run beyond --help", "Loads ten times"),
           new Script("bench/backup/run --keys 2000 --groups 1 --rounds 1" + BRIEFLY, "restore"));
 
   @TempDir private Path folder;
