@@ -237,6 +237,7 @@ final class RunCommand implements Callable<Integer> {
         REPORT_FORMAT_VERSION,
         lowerCase(driver.protocol),
         target,
+        // Whether each client has its own connection.
         driver.separate,
         schedule.isOpenLoop() ? lowerCase(arrivals) : "closed",
         schedule.perSecond(),

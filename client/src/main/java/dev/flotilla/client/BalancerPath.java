@@ -35,6 +35,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
   /**
    * Connects to the balancers and logs in.
    *
+   * @param events receives the requests' metrics
    * @throws IllegalArgumentException if none of the addresses is a balancer's
    * @throws NotAppliedException if no balancer of the cluster accepts the client
    */

@@ -266,7 +266,10 @@ final class ClientRuntime implements AutoCloseable {
             + (name == null ? ", which would hold these keys" : " named " + name));
   }
 
-  /** Returns the names of the groups that store user data and do not respond to a probe in time. */
+  /**
+   * Returns the names of the groups that store user data and fail to commit a probe (a write that
+   * changes no key) in time.
+   */
   List<String> unavailableGroups(CallOptions options) {
     checkMayBlock();
     CompletableFuture<Boolean> refreshed = path.refreshGroups(options);

@@ -77,9 +77,11 @@ final class DirectPath implements ClusterPath {
             Coordinator::new);
     this.mergingScan = new MergingScan(router, System::nanoTime, environment.timer());
     this.values = new ValueReader(router, System::nanoTime);
+    // DirectFeeds polls the groups' change histories separately for each watch.
     this.watches =
         new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
     this.deletions = new DeletionReporter(network, () -> router.layout().memberAddresses());
+    // While a group is unreachable, fetch the layout from the configured addresses again.
     Rediscovery.attach(router, () -> rediscover(sources.get(), environment), environment.timer());
     router.warmUp();
     this.layoutFollower = MetaLayout.follow(router, environment);

@@ -29,7 +29,10 @@ public final class Lease implements AutoCloseable {
   private static final long RETRY_NANOS = 200_000_000L;
 
   private final KeyspaceCalls calls;
+
+  /** Logs and counts failed renewals, in the process-wide registry of periodic tasks. */
   private final PeriodicTask renewals = Tasks.PROCESS.named("lease-renewal");
+
   private final long id;
   private final long ttlNanos;
   private final CompletableFuture<Void> ended = new CompletableFuture<>();

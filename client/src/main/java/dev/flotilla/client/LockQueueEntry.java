@@ -26,7 +26,10 @@ final class LockQueueEntry implements AutoCloseable {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
   private final KeyspaceCalls calls;
+
+  /** Logs and counts the failures of {@link #checkKey}. */
   private final PeriodicTask checks = Tasks.PROCESS.named("lock-check");
+
   private final Lease lease;
   private final Contender contender;
 

@@ -209,7 +209,7 @@ public abstract sealed class Request<T>
    * Creates a transaction of up to 1,000 operations on any keys, with 4.5 MiB of keys and values.
    * The operations run atomically and in order, and each sees the writes before it. If one fails,
    * none has an effect, and {@link Outcome.NotApplied#failedOperation} names it. Put the most
-   * contended key first, because a transaction takes no locks in the group of its first key.
+   * contended key first: its group decides the two-phase commit in one step, and so takes no locks.
    *
    * {@snippet :
    * Request<AddResult> debit = Request.add("ann", -10).between(0, Long.MAX_VALUE);
@@ -268,6 +268,7 @@ public abstract sealed class Request<T>
 
     private Get(byte[] key, Consistency consistency) {
       super(
+          // The size limits only the first read. A larger value is fetched by a second one.
           KvRequest.Read.ofValue(key, KvRequest.SMALL_RESPONSE_BYTES, consistency),
           KeyResults::toValue);
       this.key = key;

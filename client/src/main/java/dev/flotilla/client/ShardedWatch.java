@@ -37,6 +37,10 @@ public final class ShardedWatch implements AutoCloseable {
 
   private volatile boolean closed;
 
+  /**
+   * A running watch and its undelivered changes. The watch stops 30 to 40 s after the last {@link
+   * #next}.
+   */
   private record Subscription(ClusterPath.OpenWatch watch, PendingChanges buffer) {}
 
   ShardedWatch(ClientRuntime runtime, KeyInterval keys, WatchPosition from) {

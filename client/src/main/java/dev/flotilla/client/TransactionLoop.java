@@ -68,6 +68,8 @@ record TransactionLoop(
           result = apply(function, run);
           // other JVM languages can throw undeclared checked exceptions
         } catch (Exception | AssertionError e) {
+          // If the function merely propagated the failure of one of the run's reads or writes, it
+          // is not rerun.
           Optional<ByteString> changedKey =
               run.failedWith(e) || isInDoubt(e) ? Optional.empty() : validateReads(run, e);
           if (changedKey.isEmpty()) {

@@ -86,6 +86,7 @@ final class TransactionRun {
       if (wanted.size() == 1) {
         BufferedKey only = wanted.getFirst();
         byte[] key = only.key.toByteArray();
+        // The size limits only the first read. The sender fetches a larger value with a second one.
         only.recordRead(
             KeyResults.toValue(
                 send(

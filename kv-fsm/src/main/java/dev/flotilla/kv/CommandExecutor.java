@@ -186,7 +186,8 @@ final class CommandExecutor {
     long keys = (long) before - records.intents().count();
     // A large transaction's Resolves are throttled so that watchers keep up. They come from its
     // coordinator, which alone sets maxRecords, or from a background task that finishes abandoned
-    // transactions. That task is held back while a coordinator sends big steps.
+    // transactions. While a coordinator sends steps big enough to delay other clients, that task
+    // must wait, because only the coordinator pauses between steps.
     if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
       state.resolveThrottle().recordCoordinatorStep(state.clockMillis());
     }
@@ -240,7 +241,8 @@ final class CommandExecutor {
     BatchResult results = new BatchResult(batch.getCommandsCount());
     // The keys that certainly do not exist yet, and so need no lookup.
     Set<ByteString> newKeys = NewKeys.of(batch, state);
-    // A large record has a summary (a copy of its metadata), so its value need not be prefetched.
+    // Prefetch the records that the writes will probably read. Skip large ones, whose metadata can
+    // be read from a separate small copy (a summary).
     engine.prefetch(() -> state.summaries().withoutSummary(LikelyReads.of(batch, newKeys)));
     for (Command command : batch.getCommandsList()) {
       KeyOperation operation = KeyOperations.of(command);

@@ -98,8 +98,9 @@ final class InvalidationLogQueries {
   }
 
   private byte[] encode(JournalPage.Builder page) {
-    // The flags tell the balancer whether keys are reserved for a transaction ("claims"), and
-    // whether to report cache hits ("uses") for LRU eviction.
+    // The flags tell the balancer whether an optimistic transaction holds advisory locks
+    // (reservations, or "claims") that its writes must respect, and whether to report cache hits
+    // ("uses") for LRU eviction.
     return page.setHasClaims(!state.reservations().isEmpty())
         .setWantsUses(state.quotas().tracksReads())
         .build()

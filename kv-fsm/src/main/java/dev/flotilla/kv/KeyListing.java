@@ -145,6 +145,8 @@ final class KeyListing {
       if (lock != null && RangeOrder.BYTES.compare(names.get(i), lock.key()) >= 0) {
         break;
       }
+      // Prefetch only if the sampled records average at most LikelyReads.MAX_BYTES, the size above
+      // which a multi-get gains little.
       if (expired == null && i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
         engine.prefetch(() -> state.summaries().withoutSummary(keysToPrefetch(count)));
       }
@@ -228,8 +230,8 @@ final class KeyListing {
 
   /**
    * Returns whether the key is known to be unexpired without reading its record. Locks and slot
-   * migrations must be ruled out, because they leave an expired record in place after it is removed
-   * from the expiry index.
+   * migrations must be ruled out, because they defer expiry: they leave an expired record in place
+   * after it is removed from the expiry index.
    */
   private boolean isKnownToBeLive(int slot, ByteString name, byte[] recordKey) {
     return expired != null

@@ -148,6 +148,10 @@ final class KeySizes {
     return FolderSum.newBuilder();
   }
 
+  /**
+   * Returns the name under which the key is summed: up to {@code depth} path segments that follow
+   * the scan's common prefix, whose length is {@code prefixBytes}.
+   */
   private ByteString prefixOf(ByteString key) {
     int start = Math.min(step.getPrefixBytes(), key.size());
     int end = start;

@@ -35,8 +35,8 @@ public final class KvBulkLoad implements AutoCloseable {
 
   /**
    * The number of ids that each slot has assigned. All parts of one key are stored under one such
-   * id. A running group uses the slot's revision as the id, so these ids count from 1, far below
-   * any such revision.
+   * id. These ids count from 1, and do not collide with those of the running group, which uses the
+   * slot's revision, starting at a time in microseconds.
    */
   private final int[] partIds = new int[Slots.COUNT];
 
@@ -86,6 +86,7 @@ public final class KvBulkLoad implements AutoCloseable {
       KvEngine engine,
       Consumer<ByteString> duplicates,
       LongConsumer progress) {
+    // The 0 reserves no memory for the change history that watches read.
     KvState state = new KvState(engine, 0);
     BulkWriter writer = new BulkWriter(engine);
     try (ExternalSorter index = sorters.apply("index")) {

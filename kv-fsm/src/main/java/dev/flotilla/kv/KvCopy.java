@@ -163,6 +163,7 @@ public final class KvCopy {
         Slots.COUNT,
         (key, value) -> {
           RecordKind kind = RecordKind.of(key);
+          // The count is 1 for the record of a user's key, and 0 for any other record.
           if (kind.countedKeys() > 0) {
             Sizes sizes = new Sizes(KeyCodec.userKeyBytes(key), kind.parse(value).valueBytes());
             largest[0] = largest[0].max(sizes);
@@ -197,6 +198,8 @@ public final class KvCopy {
   /** Returns the number of stored keys that expire at or before the given time. */
   public long countExpiredBy(long millis) {
     long[] count = {0};
+    // An entry of the expiry index is a fixed-length prefix with the time, and then the record's
+    // key.
     int recordAt = RecordKeys.expiry(0, EMPTY).length;
     engine.scan(
         RecordKeys.expiry(0, EMPTY),
@@ -240,7 +243,10 @@ public final class KvCopy {
     engine.scan(KeyCodec.firstDecision(slot), KeyCodec.fence(slot), visitor);
   }
 
-  /** Visits the records of the slots in {@code [fromSlot, toSlot)}. */
+  /**
+   * Visits the records of the slots in {@code [fromSlot, toSlot)}. A record's key begins with its
+   * slot.
+   */
   void scan(int fromSlot, int toSlot, KvEngine.Visitor visitor) {
     engine.scan(
         RecordKeys.allocateWithPrefix(fromSlot, 0),

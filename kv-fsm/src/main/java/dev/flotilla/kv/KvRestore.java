@@ -110,7 +110,7 @@ public record KvRestore(
    * Applies the locked writes of the transactions that had committed at the backup's consistent
    * cut, drops all other locks and all decisions, and fences off transaction attempts that began
    * earlier. Call this method after {@link #build} or {@link #reuse}, and only if the cluster's
-   * feature level (the cluster-wide format version) is at least 5.
+   * feature level (the cluster-wide format version) is at least that of release 0.4.
    */
   public ResolvedLocks endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);
@@ -157,6 +157,7 @@ public record KvRestore(
             // back.
             .addLocks(commits ? header.lock() : header.lock().toBuilder().setNumber(0).build())
             .build();
+    // Each run resolves some intents, and returns the number of slots that it has finished.
     while (IntentResolution.run(new KeyValues(state, records), records, resolve) == 0) {
       state.commit(origin);
     }

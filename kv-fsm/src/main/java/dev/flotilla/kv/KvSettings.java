@@ -27,6 +27,9 @@ public record KvSettings(
   private static final int MAX_WINDOW = 64 << 10;
   private static final long MAX_MILLIS = 3_660L * 24 * 3_600 * 1_000;
 
+  /**
+   * The defaults. The legacy value limit, 1 MiB, is that of clusters created before release 0.5.
+   */
   public static final KvSettings DEFAULT =
       new KvSettings(
           /* maxKeyBytes= */ 4 << 10,

@@ -34,6 +34,11 @@ final class KvState extends MovableState implements QuotaGroup {
   private static final long NOT_LOADED = -1;
 
   private final long[] slotRevisions = new long[Slots.COUNT];
+
+  /**
+   * The buffer of recent changes that watches read. Large values are kept outside it, in the
+   * process-wide {@link LargeValues} cache.
+   */
   private final ChangeHistory watchHistory;
 
   /**
@@ -162,6 +167,9 @@ final class KvState extends MovableState implements QuotaGroup {
     return reservations;
   }
 
+  /**
+   * Returns the storage quotas' accounting, which sees this group's slots as a {@link QuotaGroup}.
+   */
   QuotaLedger quotas() {
     return quotas;
   }
@@ -171,6 +179,7 @@ final class KvState extends MovableState implements QuotaGroup {
    * state creates one store and keeps it.
    */
   RecordStore openRecords(ExpiryIndex expiry) {
+    // Due keys have expired but are still stored.
     expiry.setListener(databaseCounters.dueKeyCounter());
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
     return new RecordStore(

@@ -186,7 +186,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   /**
    * Returns whether an oversized request is acceptable. Only the commands of a transaction's commit
-   * protocol (its steps) and its snapshot reads may exceed the size of one key and its value.
+   * protocol (its steps) and its snapshot reads may exceed the size of one key and its value. A
+   * "large step" belongs to a transaction that is too large to commit in one step.
    */
   @Override
   public boolean acceptsLarge(byte[] request, boolean isCommand) {
@@ -305,6 +306,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
       return Optional.of(new Wake(0, quotaScanStep));
     }
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
+    // Background expiry needs the feature level (the cluster-wide version) of release 0.6.
     return hasBackgroundExpiry() || options.featureLevel().getAsInt() < Levels.V0_6
         ? sweep
         : sweep.map(due ->
@@ -320,6 +322,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return Command.newBuilder().setTick(tick).build().toByteArray();
   }
 
+  /**
+   * Returns a tick. The index makes consecutive ticks differ, so that each is proposed without
+   * delay.
+   */
   private static byte[] tick(long afterIndex) {
     return afterIndex == 0 ? TICK : encode(Tick.newBuilder().setAfterIndex(afterIndex));
   }

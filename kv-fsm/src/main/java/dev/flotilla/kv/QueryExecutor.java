@@ -116,6 +116,7 @@ final class QueryExecutor {
   }
 
   private QueryResult list(Query query, long nowMillis) {
+    // The count lets a slot migration detect whether it competes with clients.
     state.countRequest();
     if (query.getList().hasSlots()) {
       return new SlotListing(engine, state, records, query, nowMillis).run();
@@ -167,6 +168,7 @@ final class QueryExecutor {
     if (record == null || !record.isLive(nowMillis)) {
       return result.setStatus(Status.STATUS_NOT_FOUND).build();
     }
+    // Updates the key's access time, for storage quotas that evict keys.
     state.quotas().recordRead(key, record);
     if (record.isCollection() && !query.getKnowsTypes()) {
       result

@@ -72,6 +72,7 @@ public record StateAudit(
             sums.actualIndexHash += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
     sums.actualIndexHash += state.fieldExpiryIndex().digest();
+    // Each of these checks adds its number of mismatches, which makes the hashes differ.
     sums.expectedIndexHash += state.databaseCounters().audit().size();
     sums.expectedIndexHash += state.summaries().countMismatches();
     sums.expectedIndexHash += QuotaAudit.findMismatches(engine, state.quotas(), state).size();
@@ -129,8 +130,9 @@ public record StateAudit(
 
     boolean visit(byte[] key, byte[] value) {
       int slot = KeyCodec.slotOf(key);
-      // Key prefixes above the slots hold the indexes and, last, the group's metadata. PENDING_KEYS
-      // indexes the keys that intents are about to create.
+      // Key prefixes above the slots hold the indexes and, last, the group's metadata.
+      // ORDERED_INDEX lists all user keys in order, TXN_INDEX the locks and commit decisions, and
+      // PENDING_KEYS the keys that intents are about to create.
       if (slot == RecordKeys.GROUP_METADATA) {
         return false;
       }

@@ -81,9 +81,9 @@ final class LeaseTable {
     }
 
     /**
-     * Returns whether deleting the lease's keys may leave their values for later log entries to
-     * move to the MVCC history. A lease granted below feature level 3 must be deleted exactly as in
-     * release 0.1.
+     * Returns whether a large deletion of the lease's keys may be spread out, so that later log
+     * entries move the deleted values to the MVCC history. A lease granted below feature level 3
+     * must be deleted exactly as in release 0.1, which moves them immediately.
      */
     boolean mayDefer() {
       return owner != null;

@@ -156,10 +156,13 @@ final class MvccCommandExecutor {
           if (!level3) {
             throw new RefusedException(Status.STATUS_INVALID, UNKNOWN_OPERATION);
           }
+          // Skips ahead and compacts the history, so that a copy of another store continues above
+          // that store's revisions.
           compaction.raiseRevision(command.getRaiseRevision().getRevision());
         }
         case TICK -> {
-          // A tick advances the store's clock, which the log entry's timestamp has already done.
+          // A tick advances the store's clock, which the log entry's timestamp has already done. A
+          // tick may also make each replica reclaim the disk space of removed records.
           if (command.getTick().getReclaimSpace()) {
             reclaimSpace.run();
           }

@@ -21,7 +21,10 @@ final class MvccKeys {
   static final int EVENT = 0x0060;
   static final int DEFERRED = 0x0070;
 
-  /** The key of the store's metadata record. */
+  /**
+   * The key of the store's metadata record, one of the numbered records that describe the whole
+   * Raft group.
+   */
   static final byte[] STORE = RecordKeys.group(0x01);
 
   /**

@@ -32,7 +32,10 @@ final class MvccState extends ReplicatedState {
   private long removedRevision;
 
   private int removedOffset;
+
+  /** The counter from which lease ids are generated. */
   private long grantedLeases;
+
   private long term;
   private long termStartMillis;
 
@@ -211,8 +214,9 @@ final class MvccState extends ReplicatedState {
   }
 
   /**
-   * Records the time of a new term's first timestamped entry. The leader's no-op has no timestamp;
-   * the first timestamp includes the time spent without a leader.
+   * Takes a term's first timestamped entry as its start; the leader's no-op has no timestamp. That
+   * entry advances the replicated clock past the time without a leader, which therefore does not
+   * count against leases.
    */
   void recordTermStart(long entryTerm, long timestampMillis) {
     if (entryTerm > term && timestampMillis > 0) {

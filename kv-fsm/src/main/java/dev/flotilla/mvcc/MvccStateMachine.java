@@ -94,6 +94,9 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     }
   }
 
+  /**
+   * Returns whether the command only shrinks the state, and so is accepted on a nearly full disk.
+   */
   @Override
   public boolean freesSpace(byte[] command) {
     return MvccCommandExecutor.freesSpace(command);

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores the current value of each key of the MVCC store, and the history of all changes. A change
- * writes the current value and an event, and moves the replaced value to the history. A large
- * delete may defer moving its values to later log entries. The keyspace hash is an incrementally
+ * writes the current value and an event, and moves the replaced value to a "past" record in the
+ * history. A large delete may defer moving its values to later log entries; until then, the past
+ * record is a placeholder that {@code pastValue} resolves. The keyspace hash is an incrementally
  * updated hash of all current keys and values.
  */
 final class VersionedStore {

@@ -148,6 +148,7 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(registry::close);
     ThreadTimer timer = new ThreadTimer("balancer-timer");
     closers.push(timer::close);
+    // Nodes do not count "internal" requests as those of a directly connected application.
     GrpcConnections connections =
         new GrpcConnections(
             Map.of(), NodeClient.Options.of(cluster.clusterId()).forInternal(), network);
@@ -186,7 +187,7 @@ public final class BalancerServer implements AutoCloseable {
       layoutMetrics.update(layout);
     });
     registerVersion(registry, options.version());
-    // Registers the metrics of the process.
+    // Registers the metrics of the process and of its background tasks.
     options.process().bindTo(registry);
     TaskMetrics.register(Tasks.PROCESS, registry.getPrometheusRegistry(), Labels.EMPTY);
     // Discover the leaders and open the streams before the first request arrives.
@@ -260,6 +261,7 @@ public final class BalancerServer implements AutoCloseable {
     meta.map(store -> store.follow(StateKeys.PREFIX, onMetadata))
         .ifPresent(follower -> closers.push(follower::close));
     closers.push(
+        // The recorder passes every finished operation to its listeners, such as tracing.
         BalancerTraces.start(
             admission.recorder(),
             options.version(),
@@ -282,6 +284,7 @@ public final class BalancerServer implements AutoCloseable {
                         System::currentTimeMillis))
                 .orElse(null),
             membership,
+            // The nodes that are available for fault injection, if any.
             options.localNodes(),
             options.version(),
             options.grafana(),
@@ -298,7 +301,8 @@ public final class BalancerServer implements AutoCloseable {
             new WebServices(router, admission, changeFeeds, operator, registry), threads);
     closers.push(application::close);
     if (options.redis() != null && options.redis().sentinel() != null) {
-      // Loads the classes for Redis commands before /readyz reports readiness.
+      // Sentinel clients may fail over to an idle balancer, so load the classes for Redis commands
+      // before /readyz reports readiness.
       ClassPreloader.preloadCommandPath();
     }
     WebServer web =
@@ -309,6 +313,7 @@ public final class BalancerServer implements AutoCloseable {
     ClusterSource checkpointSource = new GrpcClusterSource(cluster.clusterId(), seeds, network);
     closers.push(checkpointSource::close);
     for (EtcdOptions etcd : options.etcd()) {
+      // etcd's member list shows the live balancers that serve this group.
       Optional<BalancerList> balancers =
           BalancerList.join(cluster.groups(), router, environment, etcd.group(), etcd.clientUrl());
       balancers.ifPresent(list -> closers.push(list::close));

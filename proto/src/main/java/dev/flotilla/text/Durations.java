@@ -165,7 +165,7 @@ public final class Durations {
     return new InvalidValueException(EXPECTED_FORMAT, text, reason);
   }
 
-  /** Formats a duration in s, ms or us, which every release can parse. */
+  /** Formats a duration in s, ms or us, the units that older Flotilla releases can parse too. */
   public static String format(Duration duration) {
     if (duration.getNano() % MILLISECOND >= MICROSECOND) {
       return duration.dividedBy(Duration.ofNanos(MICROSECOND)) + "us";

@@ -277,6 +277,7 @@ public final class Credentials implements AutoCloseable {
     try {
       SslContext context =
           builder
+              // Advertise no CAs in the handshake, because BoringSSL never reloads that list.
               .trustManager(new NoIssuersTrustManager(trust))
               .protocols(PROTOCOL)
               .sessionTimeout(SESSION_SECONDS)

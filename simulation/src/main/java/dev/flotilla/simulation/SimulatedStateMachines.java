@@ -74,6 +74,7 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
         && DeterministicRandom.below(random.longAt(82, openCount++), 2) == 0) {
       dropCounters(engine);
     }
+    // MAX_VALUE requests the largest allowed change history for watches.
     return new KvStateMachine(
         engine, kvOptions(group), Integer.MAX_VALUE, invalidationLogCapacity());
   }
@@ -166,6 +167,7 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
   }
 
   private KvOptions kvOptions(int group) {
+    // The 1 is the version of the initial slot table.
     return new KvOptions(
         1,
         scenario.cluster().topology().slots().ranges(group).stream()
@@ -185,6 +187,8 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
 
   KvSettings kvSettings() {
     boolean redis = scenario.features().contains(Scenario.Feature.REDIS);
+    // The limits on key and value bytes, the session window, how long responses are kept, and how
+    // long after that a late retry is still recognized.
     return new KvSettings(
         256,
         redis ? RedisWorkload.MAX_VALUE_BYTES : 4 << 10,

@@ -102,6 +102,8 @@ public final class Simulation {
         switch (scenario.store()) {
           case KV -> new KvWorkload(world, scenario.workload(), metaChecker);
           case MVCC -> new MvccWorkload(world, scenario.workload(), List.copyOf(world.groups()));
+          // The last argument adds a client of the MVCC (etcd) store, which may delete any key
+          // there.
           case KV_AND_MVCC ->
               new ElasticWorkload(world, scenario.workload(), metaChecker, !hasBackups);
         };
@@ -151,6 +153,7 @@ public final class Simulation {
         elastic.addFieldExpiry();
       }
       if (scenario.features().contains(Scenario.Feature.REDIS_BURSTS)) {
+        // Replaces the ordinary Redis clients with bursts of concurrent writes.
         elastic.addRedisBursts();
       }
       if (transactions != null || redis != null) {
@@ -168,6 +171,7 @@ public final class Simulation {
       this.control = null;
       this.backups = null;
     }
+    // A burst of writes makes the log of an isolated leader grow quickly.
     this.nemesis = new Nemesis(world, scenario.links(), workload::burst, controlFaults);
     this.convergence = new ConvergenceCheck(world, workload, control);
   }

@@ -80,8 +80,8 @@ public final class SiteScenarios {
   }
 
   /**
-   * Returns a multi-site scenario with automatic replica placement ({@code PLANNER}) and only the
-   * basic key-value clients.
+   * Returns a multi-site scenario with automatic replica placement ({@code PLANNER}), both sharded
+   * ({@code KV}) and etcd-compatible ({@code MVCC}) groups, and only the basic key-value clients.
    */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
     ClusterPlan singleSitePlan = ElasticScenarios.cluster(topology, new SplittableRandom(~seed));
@@ -100,6 +100,7 @@ public final class SiteScenarios {
             singleSitePlan.wal(),
             singleSitePlan.limits(),
             snapshots,
+            // The maximum clock drift, and the longest that a thread waits for a CPU.
             singleSitePlan.driftPerMillion(),
             singleSitePlan.maxWakeDelayNanos(),
             singleSitePlan.restartMillis());

@@ -113,6 +113,7 @@ public final class TxnScenarios {
                     ? withReserve(limits, 2 * TxnFaults.MAX_BYTES_WRITTEN_PER_RUN)
                     : limits,
                 plan.snapshots(),
+                // The maximum clock drift, and the longest that a thread waits for a CPU.
                 plan.driftPerMillion(),
                 plan.maxWakeDelayNanos(),
                 plan.restartMillis()));

@@ -19,10 +19,10 @@
  *   <li>{@code MVCC} compares the etcd-compatible store with a reference model.
  *   <li>{@code PARALLEL} is the only profile in which a node applies log entries on several
  *       threads, as a real server does.
- *   <li>{@code ELASTIC} and {@code BATCHES} simulate an operator who changes groups and drains a
- *       node, and inject faults at each step of a slot migration. They check that at most one group
- *       serves a slot, that a retry gets the original response in any group, that key listings and
- *       watches miss nothing, and that every migration terminates.
+ *   <li>{@code ELASTIC} and {@code BATCHES} (the same with batched writes) simulate an operator who
+ *       changes groups and drains a node, and inject faults at each step of a slot migration. They
+ *       check that at most one group serves a slot, that a retry gets the original response in any
+ *       group, that key listings and watches miss nothing, and that every migration terminates.
  *   <li>{@code PLACEMENT} tests automatic replica and leader placement on 4 to 9 nodes in up to
  *       three zones, which fail or become slow. It checks that no change reduces the number of live
  *       voters, that only faulty nodes are marked unhealthy, and that the cluster ends up balanced.

@@ -46,6 +46,10 @@ final class S3Target implements Target {
   private final S3Clients clients;
   private final S3Client client;
   private final S3Settings settings;
+
+  /**
+   * Whether the server has ever responded, which rules out a wrong address as a failure's cause.
+   */
   private volatile boolean hasResponded;
 
   /**
@@ -271,6 +275,7 @@ final class S3Target implements Target {
     for (ListObjectsV2Response page : fetchPages(query)) {
       for (S3Object object : page.contents()) {
         String name = name(object.key());
+        // Skip the entries that file managers and S3 browsers add.
         if (!object.key().endsWith("/") && !IgnoredFiles.matches(name)) {
           boolean temporarilyRestored =
               object.restoreStatus() != null

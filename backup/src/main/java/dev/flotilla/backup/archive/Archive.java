@@ -235,6 +235,7 @@ public final class Archive {
     for (GroupBackup group : groups) {
       cursors.put(
           group.getGroup(), new LogCursor(group, point.position(group.getGroup()).orElseThrow()));
+      // The backup itself holds the log from the checkpoint to its cut. Segments hold the rest.
       objects.addAll(group.getLogList());
     }
     executor.forEach(

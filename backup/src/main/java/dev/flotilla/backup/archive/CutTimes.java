@@ -66,8 +66,8 @@ public final class CutTimes {
         try {
           cuts(segment).forEach(this::cache);
         } catch (ArchiveException e) {
-          // An unreadable segment is ignored here. Any code that needs its entries reports the
-          // failure.
+          // A segment that is unreadable, or was written by a later release, is ignored here. Any
+          // code that needs its entries reports the failure.
           if (!e.isUnreadableObject() && e.reason() != ArchiveException.Reason.VERSION) {
             throw e;
           }
@@ -92,7 +92,10 @@ public final class CutTimes {
     return SegmentReader.read(store, segment).getCutsList();
   }
 
-  /** Returns {@link Generation#ranges()} converted from labels to times. */
+  /**
+   * Returns the generation's restorable ranges, converted from labels to times. More than {@code
+   * MAX_CUT_DISTANCE_MILLIS} without a cut ends a range.
+   */
   public List<RestorableRange> ranges() throws ArchiveException {
     List<RestorableRange> times = new ArrayList<>();
     for (RestorableRange labels : labelRanges()) {

@@ -220,7 +220,7 @@ public final class DamageFallback {
           && !log.isEmpty()
           && log.getLast().name().last() >= lastSequence) {
         // A point's consistent() is false if the positions in its cut() are not from one instant,
-        // as at the very end of the archived log.
+        // as at the very end of the archived log. Its notices() are warnings for the operator.
         return Optional.of(
                 new RestorePoint(
                     generation.name(),
@@ -229,6 +229,7 @@ public final class DamageFallback {
                     point.consistent(),
                     log,
                     point.notices()))
+            // Every group in the cut needs a checkpoint to replay its log from.
             .filter(RestorePoint::hasAllGroups);
       }
     }
@@ -270,6 +271,7 @@ public final class DamageFallback {
         }
         restorableMillis = Math.max(restorableMillis, segment.name().lastCutMillis());
       }
+      // A cut's label may be ahead of real time, so CutTimes looks up its wall-clock time.
       return "The backup %1$s %2$s. Restore it with %3$s--to %1$s%4$s"
           .formatted(
               backup.getId(),

@@ -59,7 +59,10 @@ public record Generation(
     return new Generation(name, inventory, backups, chains, objects, problems, all);
   }
 
-  /** Returns a copy without the backups and segments that are known to be damaged. */
+  /**
+   * Returns a copy without the backups and segments that are known to be damaged. If a damaged
+   * segment was merged from smaller ones that are still stored, those take its place.
+   */
   public Generation intact() {
     if (damage.isEmpty()) {
       return this;

@@ -25,7 +25,8 @@ import java.util.regex.Pattern;
  * Loads a {@link Generation} (a cluster's history between two restores) from backup storage. Lists
  * its directory, groups the log segments into chains (gap-free runs of log), and reads the backup
  * manifests and the inventory (the catalog of what must exist). The inventory is either one object
- * that is overwritten, or a series of numbered objects beside a format marker.
+ * that is overwritten, or a series of numbered objects. In the second form, the unnumbered object
+ * is only a marker that makes older releases reject the generation.
  */
 final class GenerationReader {
   private static final Pattern FILE_NAME = Pattern.compile("[A-Za-z0-9_-][A-Za-z0-9._-]{0,199}");

@@ -47,7 +47,8 @@ public final class IntegrityChecker {
    * a listing may be incomplete or race with a writer.
    */
   void checkSuspects() throws ArchiveException {
-    // Scan the listing once first, because each backup's log may have thousands of segments.
+    // Scan the listing once first, because each backup's log may have thousands of segments. Even
+    // an empty object has a header and a checksum, so anything smaller is truncated.
     long emptyObjectSize = archive.store().storedSize(0);
     boolean logIsSuspect =
         generation.objects().stream()

@@ -91,8 +91,8 @@ public final class ObjectStore {
   }
 
   /**
-   * Stores a marker object with a newer format version, so that release 0.3 rejects backups whose
-   * catalog it cannot read.
+   * Stores an object with a format version that release 0.3 rejects. Such a marker keeps that
+   * release from using a target whose list of backups is in a newer format.
    */
   public void putMarker(String name, byte[] content, LeaseCheck leaseCheck)
       throws ArchiveException, SourceException {

@@ -120,6 +120,7 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     return responses;
   }
 
+  /** Returns a node's cached cluster state, and the replica copies kept from earlier recoveries. */
   @Override
   public Inspection inspect(String address) throws IOException {
     return call(address, CALL_TIMEOUT, node -> node.inspect(InspectRequest.getDefaultInstance()));
@@ -179,6 +180,7 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     return awaitMeta(StateStore.backedBy(store()).read());
   }
 
+  /** Reads which process may write to each backup location, and how far the logs are archived. */
   @Override
   public BackupRecord readBackupRecord() throws IOException {
     return BackupRecords.parse(awaitMeta(store().get(BackupRecords.KEY)));

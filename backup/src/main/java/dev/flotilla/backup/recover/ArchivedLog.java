@@ -61,6 +61,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
                   ProgressMeter.silent());
               return point;
             });
+        // Load the checkpoint into a local state machine, to read its keys.
         try (Replay replay =
             new Replay(workspace, meta.getGroup(), meta.getName(), meta.getKind())) {
           replay.install(DOWNLOAD_DIRECTORY);

@@ -155,6 +155,10 @@ record GroupRebootstrap(
     QuorumStatus.of(current, group.getId()).requireQuorumLost(current);
   }
 
+  /**
+   * Marks the lost nodes as removed, and cancels the operations in progress on the group's old
+   * members, such as slot migrations.
+   */
   private void fence() throws IOException {
     int id = group.getId();
     ClusterState planned = survey.state();

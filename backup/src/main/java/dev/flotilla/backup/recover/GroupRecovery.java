@@ -218,6 +218,8 @@ public record GroupRecovery(
       stateMillis = replayed == null ? 0 : replayed.machine().clockMillis();
       long bytes = replayed == null ? 0 : replayed.machine().size().bytes();
       initialVoters = chooseVoters(survey, quorum, request.initialVoters(), bytes);
+      // The operator must accept that data without a surviving copy starts empty (acceptEmpty), or
+      // that the cluster loses its users and roles (acceptOpenAccess).
       if (group.getKind() == GroupKind.GROUP_KIND_KV) {
         state =
             KvInitialState.of(

@@ -87,7 +87,8 @@ final class KvInitialState implements InitialState {
       }
     }
     initial.checkMissingSlots(acceptEmpty);
-    // Two-phase commits exist only from this feature level (cluster-wide format version) on.
+    // Warns unless the surviving voters are known to have every committed entry. Two-phase commits
+    // exist only from this feature level (cluster-wide format version) on.
     if (survey.state().featureLevel() >= Levels.V0_4
         && !QuorumStatus.of(survey, group.getId()).hasEveryWrite()) {
       initial.warnings.add(PARTIAL_TRANSACTIONS_WARNING);
@@ -180,7 +181,7 @@ final class KvInitialState implements InitialState {
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
     // The epoch is the version of a group's slot assignment. A copy at epoch 0 was never assigned
-    // slots or settings.
+    // slots or settings. The desired limit on value sizes includes any pending increase.
     KvSettings settings =
         copies.stream()
             .filter(copy -> copy.epoch() > 0)
@@ -188,9 +189,9 @@ final class KvInitialState implements InitialState {
             .findFirst()
             .orElseGet(() -> KvSettings.of(state.settings()))
             .withValueLimitAtLeast(state.desiredValueLimit());
-    // Expiry times are shifted by 0. A move's id is a revision of the metadata group, so passing
-    // the current revision as the last move id makes the group reject the commands of all earlier
-    // moves.
+    // The new log begins at origin, and expiry times are shifted by 0. A move's id is a revision of
+    // the metadata group, so passing the current revision as the last move id makes the group
+    // reject the commands of all earlier moves.
     KvRestore restore =
         new KvRestore(
             origin,
@@ -199,6 +200,7 @@ final class KvInitialState implements InitialState {
             state.slots().ranges(group.getId()),
             0,
             state.revision());
+    // A replayed state that has exactly the group's slots is converted in place.
     if (replayed != null && restore.canReuse(copies.getFirst())) {
       restore.reuse(replayed.engine());
       return replayed.engine();

@@ -70,6 +70,8 @@ final class MetaInitialState implements InitialState {
   /**
    * Collects the inputs of the state.
    *
+   * @param ports the remote calls to the nodes
+   * @param survey the state that the surviving nodes reported, and the nodes declared lost
    * @param replayed the replay of the group's newest log, or null if no log survives
    * @param acceptOpenAccess whether the cluster may restart without its users and roles
    */
@@ -190,6 +192,7 @@ final class MetaInitialState implements InitialState {
     return TableCorrection.of(survey.state(), ownerships, epoch);
   }
 
+  /** Returns the highest revision, epoch or move id, above which the recovered group resumes. */
   @Override
   public long highestCounter() {
     long highest = Math.max(layout.revision(), layout.slotTableRecord().getEpoch());
@@ -226,7 +229,8 @@ final class MetaInitialState implements InitialState {
     KvEngine engine = empty;
     if (replayed != null) {
       // The metadata group has one record that tracks the progress of backups. A recovery starts a
-      // new backup timeline, so the new record keeps only the ids of the earlier ones.
+      // new backup timeline, whose record (the "child") keeps only the ids of the earlier
+      // timelines.
       BackupRecords.serializedChildOf(MvccRestore.valueOf(replayed.engine(), BackupRecords.KEY))
           .ifPresent(record -> keys.put(BackupRecords.KEY, record));
       deleteOldRecords(replayed);

@@ -96,6 +96,8 @@ final class TableCorrection {
 
   /**
    * Returns the record of a group's outgoing move, changed to aborted if the move is still copying.
+   * A move's id is the revision at which its record entered the copying phase, and is filled in
+   * with the decision.
    */
   static Move abortIfUndecided(ClusterState state, int source) {
     Move move = state.slotMoves().getOrDefault(source, Move.getDefaultInstance());

@@ -54,8 +54,8 @@ public final class Replay implements AutoCloseable {
     this.name = name;
     this.kind = kind;
     engine = workspace.newEngine("replayed/" + group);
-    // The options do not matter here, because they only affect what a leader proposes. Nothing
-    // watches a replay, so the buffer of watch events gets 0 bytes.
+    // The options assign no slots, and do not matter here, because they only affect what a leader
+    // proposes. Nothing watches a replay, so the buffer of watch events gets 0 bytes.
     machine =
         isKv()
             ? new KvStateMachine(engine, KvOptions.unassigned(), 0)

@@ -54,8 +54,8 @@ public final class ArchiveSource implements RestoreSource {
    *
    * @param release closes the archive's storage; runs when the source is closed, or if this method
    *     fails
-   * @param generation the name of the cluster timeline to restore, or null to select it
-   *     automatically
+   * @param generation the name of the cluster history to restore (each restore begins a new one),
+   *     or null to select it automatically
    */
   public static ArchiveSource open(
       Archive archive, Runnable release, RestoreGoal goal, @Nullable String generation)

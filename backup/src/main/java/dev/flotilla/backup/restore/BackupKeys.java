@@ -42,6 +42,7 @@ public final class BackupKeys implements AutoCloseable {
    */
   public BackupKeys(List<Replay> replayed, Workspace workspace, ProgressMeter progress)
       throws IOException {
+    // Finds the newest copy of each slot, because a migration leaves copies in two groups.
     SlotSources sources = new SlotSources(replayed);
     sources.requireAllSlots(replayed);
     migratingSlots = workspace.newEngine("moved");
@@ -56,6 +57,8 @@ public final class BackupKeys implements AutoCloseable {
   private void resolve(SlotSources sources, ProgressMeter progress) {
     // The two-phase commit decisions that were recorded at the backup's restore point.
     CutDecisions decisions = CutDecisions.of(sources::of);
+    // The restored state starts above every log index, revision and slot table version in the
+    // backup.
     AppliedPosition origin = new AppliedPosition(sources.highestCounter() + 1, 1);
     BitSet remaining = new BitSet();
     remaining.set(0, Slots.COUNT);
@@ -83,8 +86,8 @@ public final class BackupKeys implements AutoCloseable {
   private static KvRestore restoreOf(BitSet slots, AppliedPosition origin) {
     List<SlotRange> ranges =
         slots.stream().mapToObj(slot -> new SlotRange(slot, slot + 1)).toList();
-    // The restored state starts at the log position origin. The zeros are the time added to each
-    // expiry, and the id of the last slot migration (none).
+    // The index also serves as the slot table version. The zeros are the time added to each expiry,
+    // and the id of the last slot migration (none).
     return new KvRestore(origin, origin.index(), KvSettings.DEFAULT, ranges, 0, 0);
   }
 

@@ -72,6 +72,11 @@ public final class Rebuild {
   private final Options options;
   private final Workspace workspace;
   private final ProgressMeter progress;
+
+  /**
+   * The old group that supplies each slot's newest copy. A slot migration can leave copies in
+   * several groups.
+   */
   private final SlotSources slots;
 
   /**
@@ -199,7 +204,8 @@ public final class Rebuild {
 
   /**
    * Returns the new settings with size limits at least as high as the old ones, because lower
-   * limits would make stored keys inaccessible.
+   * limits would make stored keys inaccessible. The settings for client sessions, which deduplicate
+   * retries, are not merged.
    */
   private KvSettings settings() {
     KvSettings merged = KvSettings.of(initialState.settings());
@@ -268,9 +274,9 @@ public final class Rebuild {
   }
 
   /**
-   * Rejects a new cluster whose feature level (the cluster-wide format version) is too low. Nodes
-   * without transaction support would misread transaction records and the responses cached for
-   * deduplication.
+   * Rejects a new cluster whose feature level (the cluster-wide format version) is too low.
+   * Transactions came with release 0.4, and older nodes would misread their records and the
+   * responses cached for deduplication.
    */
   private void requireFeatureLevel() throws IOException {
     int level =

@@ -25,6 +25,11 @@ public final class ArchiveService {
   private static final int MAX_FINISH_ROUNDS = 16;
 
   private interface ArchiverFactory {
+    /**
+     * Creates the archiver of one generation.
+     *
+     * @param gaps the number of gaps in the archived log that the service has seen so far
+     */
     GenerationArchiver create(WriterSession session, String divergenceReason, long gaps)
         throws IOException;
   }
@@ -122,6 +127,7 @@ public final class ArchiveService {
   }
 
   private Duration collect() throws IOException {
+    // A session has ended once the cluster has left the session's generation.
     if (divergenceReason.isEmpty() && current.session().hasEnded()) {
       divergenceReason = DivergedHistoryException.ROLLBACK_REASON;
     }
@@ -137,6 +143,7 @@ public final class ArchiveService {
       current = archiverFactory.create(next.get(), divergenceReason, current.gaps());
       log.accept("the generation " + next.get().generation() + " begins");
     } else {
+      // Nodes of release 0.3 cannot start a generation, so only a new chain begins.
       current.endChain(divergenceReason);
     }
     divergenceReason = "";

@@ -148,6 +148,12 @@ final class ArchiveState {
     return !hasBackup(end.chain()) || end.lastCutMillis() - backupMillis >= interval.toMillis();
   }
 
+  /**
+   * Builds a progress report.
+   *
+   * @param collected how far the log has been fetched from the nodes
+   * @param spooledBytes the bytes on the local disk that await upload
+   */
   synchronized ArchiveProgress progress(@Nullable ChainEnd collected, long spooledBytes) {
     ArchiveProgress.Builder progress =
         ArchiveProgress.newBuilder()

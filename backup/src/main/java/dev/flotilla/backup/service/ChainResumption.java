@@ -63,7 +63,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
                 .max()
                 .orElse(0));
     // Each run reports its progress to the cluster, and may report a segment before recording it in
-    // the inventory (the catalog in backup storage).
+    // the inventory (the catalog in backup storage). lastLabel() is the highest label in backup
+    // storage.
     ArchiveProgress reported = session.previousWriterProgress();
     if (last.isEmpty()
         || last.get().last() < requiredSequence

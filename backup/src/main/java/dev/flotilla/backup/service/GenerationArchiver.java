@@ -101,6 +101,8 @@ final class GenerationArchiver {
     this.serviceTasks = serviceTasks;
     Generation generation = session.read();
     try {
+      // Record any objects that the target's previous writer (an earlier backup process) stored but
+      // did not record.
       session.completeInventory(generation);
     } catch (ArchiveException e) {
       if (!e.isFull()) { // pruning may free space later

@@ -141,8 +141,8 @@ final class LogCollector {
       beginSegment(from.positions());
       if (cut != null) {
         requireSameHistory(cut);
-        // Release 0.3 restores only the groups in a backup, so at its feature level a new group
-        // needs a new chain and backup.
+        // Release 0.3 cannot restore a group that was added after the base backup, so at its
+        // feature level a new group needs a new chain and backup.
         if (featureLevel >= Levels.V0_4) {
           followAddedGroups(cut, from.nextSequence());
         }
@@ -220,6 +220,7 @@ final class LogCollector {
     }
   }
 
+  /** Begins a chain. Like a backup, a chain is named by its timestamp, so names sort by time. */
   private void beginChain(ArchivedCut cut) throws IOException {
     String chain = ObjectNames.backupId(cut.getMillis());
     if (chain.compareTo(newestChain) <= 0) {

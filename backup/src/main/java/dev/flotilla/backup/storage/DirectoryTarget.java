@@ -128,6 +128,7 @@ public final class DirectoryTarget implements Target {
     return path;
   }
 
+  /** Reports a permission error as {@code PROTECTED}: the object may not be replaced or deleted. */
   private static IOException protectedIfDenied(IOException e) {
     boolean denied =
         e instanceof AccessDeniedException
@@ -207,6 +208,7 @@ public final class DirectoryTarget implements Target {
     return found;
   }
 
+  /** Returns whether the file is one that a file system or file manager adds. */
   private boolean isSystemFile(Path file) {
     return IgnoredFiles.matches(root.relativize(file).toString());
   }

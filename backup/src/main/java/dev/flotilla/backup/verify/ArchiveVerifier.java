@@ -198,6 +198,7 @@ public final class ArchiveVerifier {
       return true;
     } catch (ArchiveException e) {
       recordOrThrow(e, true);
+      // Blames the manifest if the failure names none of the point's objects.
       damage.put(DamageFallback.objectAtFault(point, e).orElse(manifestOf(point)), e);
     }
     readObjects(

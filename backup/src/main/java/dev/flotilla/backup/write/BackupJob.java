@@ -122,6 +122,7 @@ public final class BackupJob {
             switch (e.reason()) {
               case CHECKPOINT_LOST, COMPACTED, NO_SUCH_GROUP -> true;
               case UNAVAILABLE -> copyingCheckpoints;
+              // The lease admits one writer at a time to the backup location.
               case REFUSED, LEASE_TAKEN, LEASE_LOST -> false;
             };
         if (!isTransient || attempt == MAX_ATTEMPTS) {

@@ -90,8 +90,8 @@ final class InventoryWriter {
   }
 
   /**
-   * Switches to numbered inventories, which overwrite no object and make release 0.3 reject the
-   * generation. Never blocks.
+   * Switches to numbered inventories, which overwrite no object. Release 0.3 cannot read them, and
+   * rejects a generation that has the marker. Never blocks.
    */
   void useNumberedFormat() {
     numbered = true;

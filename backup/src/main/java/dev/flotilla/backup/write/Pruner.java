@@ -228,10 +228,13 @@ public final class Pruner {
     Function<SortedSet<String>, RetentionPlan> planFor =
         ids -> {
           RetentionPlan all = RetentionPlan.forExpired(generation, ids, liveChain, marker);
+          // Without an inventory, an object that no known manifest references may belong to a
+          // backup that the listing omitted.
           return generation.hasInventory() ? all : all.onlyReferencedObjects(generation);
         };
-    // Without an inventory, only the listing shows which backups share an object. Defer deleting
-    // objects to the next run, which has both.
+    // Without an inventory, only the listing shows which backups exist, and it may omit one that
+    // needs an object. Delete only manifests, and leave other objects to the next run, which has an
+    // inventory.
     Function<SortedSet<String>, RetentionPlan> safePlanFor =
         generation.hasInventory() ? planFor : planFor.andThen(RetentionPlan::onlyManifests);
     RetentionPlan plan = planFor.apply(expired);
@@ -244,6 +247,7 @@ public final class Pruner {
         recordReportedBackup(generation);
       }
     } catch (ArchiveException e) {
+      // PROTECTED means that the target does not let objects be replaced or deleted.
       if (e.reason() == ArchiveException.Reason.PROTECTED
           || (plan.backups().isEmpty() && plan.objects().isEmpty())) {
         throw e;

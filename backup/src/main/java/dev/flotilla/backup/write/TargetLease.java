@@ -135,6 +135,10 @@ record TargetLease(
     return millis == WriterSession.NOTHING_RESTORABLE ? 0 : millis;
   }
 
+  /**
+   * Returns whether the newest stored restore point lies in the future, or after everything that
+   * the backup record knows of the named lease.
+   */
   private static boolean isAhead(Generation generation, RecordReply reply, String name) {
     long millis = Lineage.lastLabel(generation);
     if (millis > reply.getMetaMillis() + TIME_TOLERANCE.toMillis()) {

@@ -89,8 +89,9 @@ public final class WriterSession implements AutoCloseable {
     generation = ObjectNames.generation(record.getGeneration());
     StoredInventory found = StoredInventory.read(archive.store(), generation);
     Inventory before = found.inventory();
-    // The inventory names the lease that protects the target. recordedName() is the name that it
-    // had just before this session acquired its lease.
+    // The inventory names the lease that protects the target. recordedName() is the lease that the
+    // inventory named just before this session acquired its own, so any third name is from a
+    // concurrent writer.
     if (!before.getLease().isEmpty()
         && !before.getLease().equals(targetLease.name())
         && !before.getLease().equals(targetLease.recordedName())) {
@@ -187,8 +188,8 @@ public final class WriterSession implements AutoCloseable {
 
   /**
    * Returns the generation's ancestry ("descent" on the wire): the generations from which it
-   * branched off. A recorded ancestry is reused. A new one also lists the target's other
-   * generations as {@code found}, if this generation has no cut yet.
+   * branched off. A recorded ancestry is reused. If this generation has no cut yet, a new ancestry
+   * also lists the other generations {@code found} in the target, which this generation supersedes.
    */
   private Descent findAncestry() throws ArchiveException {
     Generation contents = read();
@@ -277,7 +278,8 @@ public final class WriterSession implements AutoCloseable {
   private void updateLevel(ClusterLayout layout) {
     level = layout.getLevel().getLevel();
     if (level >= Levels.V0_4) {
-      // Write each version of the inventory as a new, numbered object instead of overwriting one.
+      // From release 0.4 on, each version of the inventory is written as a new, numbered object
+      // instead of overwriting one.
       inventory.useNumberedFormat();
     }
   }
@@ -381,8 +383,8 @@ public final class WriterSession implements AutoCloseable {
   }
 
   /**
-   * Adds a segment to the inventory. From feature level 5 on, the write may be deferred; see {@link
-   * #flushInventory}.
+   * Adds a segment to the inventory. If each version of the inventory is a new object, the write
+   * may be deferred by up to a minute; see {@link #flushInventory}.
    */
   public void recordSegment(SegmentName segment) throws IOException {
     inventory.changeDeferred(next -> {

@@ -199,6 +199,7 @@ public final class BeyondBenchmark extends Benchmark {
                 experiment == Experiment.SIZE_READS ? data::get : data::set,
                 testbed.log);
         if (server.subject() == Subject.FLOTILLA) {
+          // The arguments are the unmeasured and the measured seconds.
           failures += loop.run(0, timing.warmup).failures();
         }
         candidates.add(
@@ -211,6 +212,8 @@ public final class BeyondBenchmark extends Benchmark {
               .mapToLong(Sample::failures)
               .sum();
     }
+    // Stops Kvrocks and deletes its data. The Flotilla cluster was started separately, and keeps
+    // running.
     testbed.discardAllExcept(Set.of());
     cluster.checkAlive();
     return failures == 0;

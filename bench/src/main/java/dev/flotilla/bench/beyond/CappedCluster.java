@@ -19,8 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * A benchmark cluster of three groups on three nodes, plus a balancer. Each process runs in a
- * separate cgroup that caps its memory.
+ * The cluster of the "beyond" benchmark, whose data is larger than memory: three groups on three
+ * nodes, plus a balancer. Each process runs in a separate cgroup that caps its memory.
  */
 final class CappedCluster {
   private static final int NODES = 3;

@@ -11,7 +11,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Measures and copies the data directories of nodes. */
+/**
+ * Measures and copies the data directories of nodes, for the benchmark of data beyond the size of
+ * memory.
+ */
 final class DataDirectories {
   private DataDirectories() {}
 

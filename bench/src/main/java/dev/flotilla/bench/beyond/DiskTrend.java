@@ -4,8 +4,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Disk usage samples taken at equal intervals, for detecting unbounded growth. Compactions make the
- * usage oscillate, so only peaks are compared.
+ * Disk usage samples taken at equal intervals, for detecting unbounded growth in the benchmark with
+ * data larger than ("beyond") memory. Compactions make the usage oscillate, so only peaks are
+ * compared.
  */
 record DiskTrend(List<Long> bytes) {
   private static final double TOLERANCE = 1.02;

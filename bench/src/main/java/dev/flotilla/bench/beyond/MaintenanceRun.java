@@ -34,7 +34,9 @@ final class MaintenanceRun {
     void run() throws IOException, InterruptedException;
   }
 
+  /** The cluster under test, in which a cgroup caps each process's memory. */
   private final CappedCluster cluster;
+
   private final SteadyLoad load;
   private final TrialRunner runner;
   private final RunLog log;

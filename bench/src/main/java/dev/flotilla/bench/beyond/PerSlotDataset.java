@@ -98,7 +98,9 @@ final class PerSlotDataset {
         value(random, VALUE_BYTES).getBytes(ISO_8859_1));
   }
 
-  /** Writes all keys to the server at this port, slot by slot. */
+  /**
+   * Writes all keys to the server at this port, slot by slot, and returns the measured throughput.
+   */
   Reading load(int port) throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
     AtomicInteger next = new AtomicInteger();

@@ -16,8 +16,9 @@ import org.HdrHistogram.Histogram;
 import org.HdrHistogram.Recorder;
 
 /**
- * Sends a mix of Redis commands at a fixed rate, without retries. Latency is measured from each
- * command's scheduled time, which avoids coordinated omission.
+ * Sends a mix of Redis commands at a fixed rate, without retries, for the benchmark with data
+ * larger than ("beyond") memory. The preloaded {@link PerSlotDataset} has equally many keys in each
+ * slot. Latency is measured from each command's scheduled time, which avoids coordinated omission.
  */
 final class SteadyLoad implements AutoCloseable {
   private static final int CONNECTIONS = 100;

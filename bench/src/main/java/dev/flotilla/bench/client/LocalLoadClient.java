@@ -100,6 +100,7 @@ public final class LocalLoadClient implements LoadClient {
     return toReading(run.run(plan(trial)), trial.leadInSeconds());
   }
 
+  /** Summarizes a trial's throughput, latencies and failures. */
   public static Reading toReading(LoadResult result, double leadInSeconds) {
     Histogram nanos = result.stats().latencies();
     double seconds = result.measuredNanos() / 1e9;
@@ -150,6 +151,9 @@ public final class LocalLoadClient implements LoadClient {
     }
   }
 
+  /**
+   * Plans an open loop with evenly spaced arrivals if the trial has a rate, or else a closed loop.
+   */
   private LoadPlan plan(TrialSpec trial) throws IOException {
     return new LoadPlan(
         factories.factory(trial.cell().shape()),

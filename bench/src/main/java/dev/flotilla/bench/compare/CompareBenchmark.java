@@ -36,7 +36,9 @@ import tools.jackson.core.JacksonException;
 
 /**
  * The {@code bench/run compare} command, which compares Flotilla with similar databases. In each
- * round, each system is measured in isolation, on new servers with empty data directories.
+ * round, each system is measured in isolation, on new servers with empty data directories. {@link
+ * Builds} are the Flotilla checkouts under test, each with a {@link Testbed} that runs its servers,
+ * and {@link Scale} is the size of the run.
  */
 @Command(
     name = "compare",
@@ -177,6 +179,7 @@ public final class CompareBenchmark extends Benchmark {
   private List<Sample> measureSystem(
       Testbed testbed, TrialRunner runner, int round, SystemUnderTest system)
       throws IOException, InterruptedException {
+    // The kind SERVERS stands for any system whose starter the caller supplies.
     Deployment servers = testbed.start(Kind.SERVERS, system.starter());
     String classPath = system.starter().clientClassPath(testbed.environment);
     LoadClient client =

@@ -49,6 +49,7 @@ final class BackgroundParts {
   }
 
   private void preload() throws IOException, InterruptedException {
+    // The parts share the cluster, so only the first one fills it.
     if (cluster.completedWarmUps.add("filling")) {
       BulkLoader.overHttp(cluster.address(), KEYS_WITH_256_BYTE_VALUES).load(0, run.keys());
       double rate = writes.run(run.shortWarmUpSeconds()).perSecond();

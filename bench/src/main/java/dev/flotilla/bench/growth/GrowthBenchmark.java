@@ -31,7 +31,9 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code bench/run growth} command, which measures the cost of background work, scaling with
- * the number of groups, idle usage and warm-up time. The help text calls one measured run a turn.
+ * the number of groups, idle usage and warm-up time. {@link Builds} are the Flotilla checkouts
+ * under test, each with a {@link Testbed} that runs its servers, and {@link Scale} is the size of
+ * the run.
  */
 @Command(
     name = "growth",
@@ -173,6 +175,7 @@ public final class GrowthBenchmark extends Benchmark {
         case EXPORT -> new BackgroundParts(run).measureExport();
         case FAILOVER -> {
           run.warmCluster();
+          // StartParts has the measurements that kill and restart processes.
           new StartParts(testbed, runner, timing.scale()).measureFailover();
         }
         case SCALE -> new GroupParts(run).measureScaling(groups, share);

@@ -140,6 +140,7 @@ public record LoadRun(Consumer<LoadRun.Tick> listener, LongSupplier nanoTime) {
       perSecond.add(Math.round(interval.successes() * 1e9 / intervalNanos));
       listener.accept(new Tick(phase, now - startNanos, intervalNanos, interval));
       total.drainFrom(interval);
+      // The backlog (operations waiting for a free client) is a gauge, so keep its latest value.
       total.backlogSize(interval.backlogSize());
       last = now;
     }

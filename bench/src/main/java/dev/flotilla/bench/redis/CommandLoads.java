@@ -64,8 +64,8 @@ final class CommandLoads {
   }
 
   /**
-   * Returns a load of HTTP form posts on the same keys that SET and GET use. The keys of Redis
-   * database 0 are stored under the prefix {@code redis/0/}.
+   * Returns a load on the balancer's HTTP form API ({@code POST /request}), with the same keys that
+   * SET and GET use. The keys of Redis database 0 are stored under the prefix {@code redis/0/}.
    */
   CommandLoop formPosts(String http, int port, boolean writes)
       throws IOException, InterruptedException {

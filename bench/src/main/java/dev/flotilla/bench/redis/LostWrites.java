@@ -180,7 +180,10 @@ final class LostWrites {
     return node.path("name").asString();
   }
 
-  /** Writes each key once, and remembers which writes were acknowledged. */
+  /**
+   * Writes each key of the largest possible data set once, and remembers which writes were
+   * acknowledged.
+   */
   private static final class NewKeys implements OperationSource {
     final AtomicInteger successes = new AtomicInteger();
     volatile boolean stopped;

@@ -107,6 +107,7 @@ final class MigrationSteps {
     Map<String, String> variables = new HashMap<>(testbed.serverVariables());
     variables.put("FLOTILLA_BALANCER_REDIS", "127.0.0.1:" + flotillaPort);
     long start = System.nanoTime();
+    // SERVERS is the kind for a custom deployment, and 0 is the offset from the base port.
     cluster = testbed.start(Testbed.Kind.SERVERS, new FlotillaStarter(0, options, variables));
     return secondsSince(start, "start");
   }

@@ -340,6 +340,7 @@ public final class RedisBenchmark extends Benchmark {
         case BULLMQ_TWO ->
             add(RedisRow.JOBS_TWO, BullMqLoad.start(testbed, bothBalancers(), false));
         case STREAM -> add(RedisRow.STREAM, StreamQueueLoad.prepare(port, false, 0));
+        // The stream has a backlog of unacknowledged entries.
         case STREAM_PENDING ->
             add(RedisRow.STREAM_PENDING, StreamQueueLoad.prepare(port, false, pending));
         case WAKING -> {
@@ -366,6 +367,7 @@ public final class RedisBenchmark extends Benchmark {
       }
     }
 
+    /** Adds a GET load. {@code get} first stores the keys, which {@code getPreloaded} reuses. */
     private void prepareReads(RedisPart part, Subject subject)
         throws IOException, InterruptedException {
       boolean isFlotilla = subject == Subject.FLOTILLA;
@@ -501,6 +503,7 @@ public final class RedisBenchmark extends Benchmark {
       return pids;
     }
 
+    /** Measures the servers' CPU cost of clients that wait in BLPOP or XREADGROUP. */
     private void measureBlocked(RedisRow row) throws InterruptedException {
       double seconds = IDLE_DURATION_FACTOR * timing.seconds;
       boolean onStreams = row == RedisRow.BLOCKED_CONSUMERS;

@@ -115,8 +115,8 @@ final class RedisLoadRunner {
   }
 
   /**
-   * Measures all rounds of one load before the next load, so that the caches stay warm and the runs
-   * that are compared are only seconds apart.
+   * Measures all rounds of one row, on all its subjects, before the next row, so that the caches
+   * stay warm and the runs that are compared are only seconds apart.
    */
   void interleave(Function<Subject, List<Long>> pids, double cacheWarmUpSeconds)
       throws IOException, InterruptedException {

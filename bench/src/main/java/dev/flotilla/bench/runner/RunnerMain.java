@@ -42,8 +42,9 @@ public final class RunnerMain {
 
   static CommandLine commandLine(BenchWorkspace workspace) {
     // Without a subcommand, the performance targets are measured. "Large" measures one large group,
-    // "beyond" a data set larger than memory, "moves" slot migration, "growth" background work and
-    // scalability, "transfer" leadership transfers, and "migration" data import from Redis.
+    // "beyond" a data set larger than memory, "compare" similar databases, "moves" slot migration,
+    // "growth" background work and scalability, "scale" throughput by number of groups, "transfer"
+    // leadership transfers, and "migration" data import from Redis.
     return new CommandLine(new TargetsBenchmark(workspace))
         .addSubcommand(
             new ReleaseCommand(workspace.root(), ReleaseCommand.scriptRunner(workspace.root())))

@@ -76,6 +76,10 @@ public final class BackupBenchmark extends Benchmark {
     super(workspace, 24_080);
   }
 
+  /**
+   * Validates the options. One in {@code CHANGED_KEY_STRIDE} keys changes between the two backups,
+   * so at least that many are needed.
+   */
   @Override
   protected Scale validateOptions() {
     require(

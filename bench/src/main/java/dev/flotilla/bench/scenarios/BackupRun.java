@@ -153,6 +153,7 @@ record BackupRun(
           }
         };
     turns.measureOneOff(experiment, new Candidate(Subject.FLOTILLA, variant, List.of(), up));
+    // The testbed registers a cluster that was started with custom options as SERVERS.
     return testbed.get(Kind.SERVERS);
   }
 

@@ -16,7 +16,8 @@ import java.util.stream.Stream;
  *     compared with are built
  * @param checkout the Flotilla checkout that is measured
  * @param basePort the base of all ports. Other systems and Flotilla's HTTP use ports from {@code
- *     basePort + 100}; Flotilla's gRPC ports start at {@code basePort - 779}
+ *     basePort + 100}. Flotilla's gRPC ports keep their default distance below its HTTP port, and
+ *     so start at {@code basePort - 779}
  */
 public record BenchEnvironment(Path root, Path checkout, int basePort) {
   /** The heap size of each server JVM, in the syntax of {@code -Xmx}. */

@@ -49,6 +49,7 @@ public abstract sealed class CompetitorServers implements ServerStarter {
       List<String> command = command(environment, i, directory, addresses);
       pids.add(processes.start("n" + i, command, VARIABLES).pid());
     }
+    // These systems need no cluster id.
     return new Servers("", addresses, pids);
   }
 

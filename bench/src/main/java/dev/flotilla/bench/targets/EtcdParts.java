@@ -24,17 +24,18 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The benchmark parts that compare Flotilla with etcd: over HTTP (Flotilla's form posts against
- * etcd's JSON gateway), over etcd's gRPC API, and as the store of a Kubernetes API server. The
- * numbers passed to the runner are the lengths of warm-ups and trials in seconds, or 0 for a fixed
- * amount of work. Checked reads verify their responses.
+ * The benchmarks that compare Flotilla with etcd: over HTTP (Flotilla's form posts against etcd's
+ * JSON gateway), over etcd's gRPC API, and as the store of a Kubernetes API server. The numbers
+ * passed to the runner are the lengths of warm-ups and trials in seconds, or 0 for a fixed amount
+ * of work. A {@link Reading} is the result of one trial. Checked reads verify their responses.
  *
  * @param turns runs the measurements, one system at a time, and stores the results
+ * @param scale the size of the run, which is smaller for a quick run (a smoke test)
  * @param kubeApiServer the path of the {@code kube-apiserver} executable
  */
 record EtcdParts(
     Testbed testbed, TrialRunner turns, JavaClients clients, Scale scale, String kubeApiServer) {
-  // The names of warm-ups that several parts share. Each runs only once per cluster.
+  // The names of warm-ups that several benchmarks share. Each runs only once per cluster.
   static final String HTTP_WRITES_WARM_UP = "HTTP writes";
   static final String HTTP_READS_WARM_UP = "HTTP reads";
 

@@ -23,7 +23,10 @@ import java.util.List;
 /**
  * The benchmarks that use the Java client's native gRPC stream. They compare many groups with one,
  * this build with a baseline commit, and Flotilla with etcd and RheaKV. The numbers passed to the
- * runner are the durations of warm-ups and trials, in seconds.
+ * runner are the durations of warm-ups and trials, in seconds. A {@link Kind} identifies a set of
+ * servers, and a {@link Subject} labels a result.
+ *
+ * @param scale the size of the run; a quick run is a shortened smoke test
  */
 record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Scale scale) {
 

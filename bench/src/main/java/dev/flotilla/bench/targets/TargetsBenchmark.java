@@ -110,6 +110,7 @@ public final class TargetsBenchmark extends Benchmark {
   @Override
   protected int measure(Builds builds) throws IOException, InterruptedException {
     Scale scale = validateOptions();
+    // Each part runs for all builds: this checkout, and any that it is compared with.
     List<String> failed = new ArrayList<>();
     for (Part part : Part.values()) {
       if (isChosen(part)

@@ -42,6 +42,7 @@ public final class TrialRunner {
    * @param subject the system or usage pattern under which the results are reported
    * @param variant a label that distinguishes candidates with the same subject; may be empty
    * @param pids the server processes whose resource usage is attributed to the candidate
+   * @param generator runs the load for a given number of seconds, and returns the measurements
    */
   public record Candidate(
       Subject subject, String variant, List<Long> pids, Reading.Generator generator) {
@@ -76,7 +77,10 @@ public final class TrialRunner {
   }
 
   private final Builds.Build build;
+
+  /** The number of rounds, and whether this is a quick run (a smoke test with short trials). */
   private final Scale scale;
+
   private final Supplier<List<Deployment>> allSystems;
   private final Handover handover;
   private final RunLog log;

@@ -37,7 +37,8 @@ import picocli.CommandLine.Option;
  * The {@code bench/run transactions} command, which measures transactions against single-key
  * requests and against etcd and MongoDB, and compares the results with their performance targets.
  * Each part is an {@link Experiment} (one table of the report), in which every {@link Candidate} (a
- * workload and its servers, labelled by a {@link Subject}) is measured once per round.
+ * workload and its servers, labelled by a {@link Subject}) is measured once per round. {@link
+ * Scale} is the size of the run, and {@link Builds} are the Flotilla versions to measure.
  */
 @Command(
     name = "transactions",

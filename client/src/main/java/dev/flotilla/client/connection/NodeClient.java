@@ -486,6 +486,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
           finish(request, reply);
         } else if (reply.getId() == 0) {
           pings.onReply(System.nanoTime());
+          // Ping again immediately until there are enough samples for a first round-trip estimate.
           if (pings.isWarmingUp()) {
             sendPing();
           }

@@ -85,6 +85,7 @@ public final class Coordinator implements TxnService {
 
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest.Txn txn, CallOptions options) {
+    // The size limit depends on the feature level (the cluster-wide format version).
     KvAnswer invalid = txn.validate(router.featureLevel());
     if (invalid != null) {
       return CompletableFuture.completedFuture(invalid);

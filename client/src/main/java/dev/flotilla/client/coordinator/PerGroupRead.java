@@ -83,6 +83,7 @@ final class PerGroupRead {
             .setPart(part.message().setMaxValueBytes(unread.valueBytes))
             .setLoose(true)
             .setAwaitsTurn(plan.yieldsToReservations());
+    // Many results make a response large even without values.
     boolean largeResponse =
         unread.valueBytes > KvRequest.SMALL_RESPONSE_BYTES
             || part.ops().size() > TxnLimits.MAX_STORED_RESULTS;
@@ -120,6 +121,7 @@ final class PerGroupRead {
       }
     }
     if (retries.isEmpty()) {
+      // A response names only one group, so use that of the transaction's first (primary) slot.
       int group = router.slots().groupOf(plan.primarySlot());
       return end(new KvAnswer.Committed(group, router.term(group), results.collectedResults()));
     }

@@ -127,6 +127,8 @@ final class SnapshotCall {
       // reservation is an advisory lock that keeps other writers from starving the caller.
       plan.withReservation(snapshot);
     }
+    // A response also counts as large if it has more results than a client session stores for one
+    // transaction.
     boolean largeResponse =
         part.positions().size() > TxnLimits.MAX_STORED_RESULTS
             || (!stampsOnly && valueBytes > KvRequest.SMALL_RESPONSE_BYTES);

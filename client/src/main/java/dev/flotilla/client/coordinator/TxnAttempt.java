@@ -145,7 +145,8 @@ final class TxnAttempt {
   }
 
   private CompletableFuture<GroupAnswer> sendPrepare(TxnPart part) {
-    // "Keep" says how much of the result the retry session stores.
+    // "Keep" says how much of the result the retry session stores, and "large answer" that the
+    // response may exceed the size of an ordinary one.
     Prepare.Builder prepare =
         Prepare.newBuilder()
             .setAttempt(id)
@@ -229,8 +230,8 @@ final class TxnAttempt {
           if (answer instanceof StepAnswer step) {
             return onCommitted(step);
           }
-          // A resent Commit has the same sequence number, so it only queries the outcome of the
-          // earlier copies.
+          // If the caller wants to await the outcome, restart the timeout and resend the Commit.
+          // All copies have the same sequence number, so at most one takes effect.
           return inDoubt && deadline.extendWhileInDoubt()
               ? waitOrGiveUp(true, (Failed) answer, this::commit)
               : end((Failed) answer);
@@ -356,6 +357,7 @@ final class TxnAttempt {
         .resolve(id, committedLocks, Coordinator.CLEAN_UP_NANOS)
         .thenAccept(allConfirmed -> {
           if (allConfirmed) {
+            // No lock needs the stored commit decision any more, so queue it for deletion.
             coordinator.obsoleteDecisions.add(id);
           }
         });

@@ -88,8 +88,8 @@ final class TxnDeadline {
   }
 
   /**
-   * Returns whether the caller wants a retry. Once a Commit is in doubt, only the deadline ends the
-   * retries.
+   * Returns whether to retry. While no Commit is in doubt (the argument {@code false}), the
+   * caller's policy decides. After that, only the deadline ends the retries.
    */
   boolean mayRetry() {
     return inDoubt || retryPolicy.mayRetry(false);

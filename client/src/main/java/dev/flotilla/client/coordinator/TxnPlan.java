@@ -58,6 +58,8 @@ final class TxnPlan {
     mode = txn.mode();
     reservation = txn.reservation();
     valueLimit = txn.valueLimit();
+    // A response may be large because of its values, or because it has more results than a group
+    // stores for deduplicating retries.
     largeAnswer = txn.largeAnswer() || ops.size() > TxnLimits.MAX_STORED_RESULTS;
   }
 

@@ -100,8 +100,8 @@ final class TxnResults {
   }
 
   /**
-   * Returns the transaction's response, given a Commit that was not rejected for a transient
-   * reason.
+   * Returns the transaction's response, given the primary's reply to the commit step. That reply
+   * must not be a transient rejection.
    */
   KvAnswer commitAnswer(TxnPart primaryPart, StepAnswer primary) {
     CommandResult result = primary.result();

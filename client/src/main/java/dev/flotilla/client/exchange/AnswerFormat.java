@@ -185,7 +185,7 @@ public final class AnswerFormat {
     if (answer.hasKeys()) {
       KeyList list = answer.getKeys();
       // The balancer has already handled slot migrations, so the page gets the initial slot table
-      // version (1) and omits no migrating slots.
+      // version (1), and false for "lacks the keys of migrating slots".
       return new KvAnswer.Keys(
           group,
           term,

@@ -60,6 +60,11 @@ public final class BalancerService implements KvService, MvccService {
   private final Balancers balancers;
   private final TaskLoop loop;
   private final RouterEvents events;
+
+  /**
+   * The header of each exchange (batch of calls): the cluster and user that the client expects,
+   * which the balancer verifies.
+   */
   private final AtomicReference<ExchangeHeader> header =
       new AtomicReference<>(ExchangeHeader.getDefaultInstance());
 

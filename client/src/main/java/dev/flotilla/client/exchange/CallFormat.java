@@ -226,6 +226,7 @@ public final class CallFormat {
     return add.hasCondition() ? known.setCondition(sanitize(add.getCondition())) : known;
   }
 
+  /** Sanitizes a touch, which changes only a key's TTL. */
   private static Touch.Builder sanitize(Touch touch) {
     requireNotNegative(touch.getTtlMillis());
     return touch.toBuilder()

@@ -215,6 +215,7 @@ final class CallQueue {
       call.giveUp();
       return;
     }
+    // Count the retry without attributing it to a group (0).
     events.retried(
         0, code == FailureCode.OVERLOADED ? RetryReason.OVERLOADED : RetryReason.NODE_LOST);
     loop.after(

@@ -123,8 +123,9 @@ public record HistoryReader(
   }
 
   /**
-   * Like {@link #next}, but the query for the events does the waiting. That saves a round trip, and
-   * occupies one of the few in-flight requests for large responses that a connection allows.
+   * Like {@link #next}, but the query for the events does the waiting. That saves a round trip, but
+   * the query is flagged as having a large response, and a connection allows only a few such
+   * requests in flight.
    */
   public CompletableFuture<Result> read(Cursor from, KeyInterval keys, boolean withPrevious) {
     ReadEvents query =

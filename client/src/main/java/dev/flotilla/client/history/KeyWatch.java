@@ -97,14 +97,17 @@ public final class KeyWatch {
   private final KeyWatches watches;
   private final Feeds feeds;
   private final TaskLoop loop;
+
+  /** Wraps each progress report, so that an exception does not prevent the next one. */
   private final PeriodicTask progress;
+
   private final KeyInterval range;
   private final Optional<WatchPosition> from;
   private final Listener listener;
 
   /**
-   * The next log index by group, including removed groups and those that this process does not know
-   * yet.
+   * The next log index ("revision" in the etcd-style messages) by group, including removed groups
+   * and those that this process does not know yet.
    */
   private final SortedMap<Integer, Long> positions = new TreeMap<>();
 
@@ -241,7 +244,8 @@ public final class KeyWatch {
     groupWatches.put(group, groupWatch);
     Long given = positions.get(group);
     if (given == null) {
-      // Release 0.1 leaves a group out of a position until the watch has begun in it.
+      // A group that has had its slots from the start can be missing only from a position issued by
+      // release 0.1, which omits a group instead of recording NOT_BEGUN.
       boolean isInitialGroup =
           slots.slotCount(group) > 0 && !slots.groupEpochs().containsKey(group);
       positions.put(group, isInitialGroup ? NOT_BEGUN : 1L);
@@ -256,7 +260,10 @@ public final class KeyWatch {
   private final class GroupWatch implements Feeds.Subscriber {
     private final int group;
 
-    /** The group's epoch (the slot table version of its last migration) when the watch began. */
+    /**
+     * The group's epoch (the slot table version of its last migration, initially 1) when the watch
+     * began.
+     */
     private final long firstEpoch;
 
     private MvccAnswer.@Nullable Read state;

@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Contender {
   /**
-   * The page size of a scan. A read that may return more than 16 KiB would first have to reserve
-   * memory for its response.
+   * The page size of a scan, which is below the 16 KiB above which a balancer must first reserve
+   * memory for the response.
    */
   private static final int PAGE_BYTES = 12 << 10;
 

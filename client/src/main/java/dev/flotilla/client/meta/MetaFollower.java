@@ -51,7 +51,10 @@ public final class MetaFollower implements AutoCloseable {
   private final MvccService service;
   private final int group;
   private final HistoryReader history;
+
+  /** The clock, timer and source of randomness. */
   private final RouterEnvironment environment;
+
   private final PeriodicTask followTask;
   private final ByteString start;
   private final ByteString end;
@@ -102,6 +105,7 @@ public final class MetaFollower implements AutoCloseable {
   private void readAll(RangePages pages, RangeRequest page) {
     Query query = Query.newBuilder().setRange(page).build();
     Consistency consistency = anyReplica ? Consistency.STALE : Consistency.LINEARIZABLE;
+    // A stale read waits for the highest log index seen. The last argument allows a large response.
     MvccRequest read =
         new MvccRequest.Read(group, query, consistency, anyReplica ? cursor.index() : 0, true);
     send(

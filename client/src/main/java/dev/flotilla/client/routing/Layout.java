@@ -28,7 +28,10 @@ public record Layout(
     groups = groups.stream().sorted(Comparator.comparingInt(GroupView::id)).toList();
   }
 
-  /** Creates the layout of a cluster whose feature level is unknown. */
+  /**
+   * Creates the layout of a cluster whose feature level is unknown. The level defaults to the
+   * lowest, that of release 0.1, which is omitted on the wire.
+   */
   public Layout(String clusterId, SlotTable slots, List<GroupView> groups) {
     this(clusterId, slots, groups, Levels.V0_1, false);
   }

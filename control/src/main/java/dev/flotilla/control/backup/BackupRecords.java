@@ -181,6 +181,7 @@ public final class BackupRecords {
       evictionCandidate(record, nowMillis).ifPresent(next::removeTargets);
     }
     TargetRecord target = updatedTarget(old, holdsLease, request, nowMillis);
+    // The fields that withHistory adds require the feature level of release 0.4.
     return next.putTargets(
             request.getTarget(),
             context.level() < Levels.V0_4 ? target : withHistory(target, old, context))

@@ -79,7 +79,10 @@ public final class BalancerMembership implements AutoCloseable {
   private final RouterEnvironment environment;
   private final LongSupplier wallMillis;
   private final Executor timerExecutor;
+
+  /** Reports the failures of the background writes and renewals that are started through it. */
   private final PeriodicTask task;
+
   private final List<Consumer<MasterSwitch>> listeners = new CopyOnWriteArrayList<>();
 
   private final List<Consumer<BalancerRecord>> joinListeners = new CopyOnWriteArrayList<>();

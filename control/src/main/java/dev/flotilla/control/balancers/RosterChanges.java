@@ -21,8 +21,9 @@ import java.util.stream.Stream;
 /**
  * Builds the transactions with which one balancer updates the roster in the metadata group. The
  * roster has a record for each balancer, a leased key for each live one, and for each Redis
- * Sentinel master name its holder: the balancer that is announced as the master. Each transaction
- * compares the revisions that it depends on, so only one of several competing balancers succeeds.
+ * Sentinel master name its holder: the balancer that is announced as the master. A name's
+ * candidates are the live balancers that are configured to serve it. Each transaction compares the
+ * revisions that it depends on, so only one of several competing balancers succeeds.
  */
 record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis) {
   /**

@@ -164,6 +164,7 @@ public final class ClusterMonitor {
       }
     });
     lastView =
+        // A group is reported as available again only if it has accepted writes before.
         new ClusterViewBuilder(lastView, wallMillis.getAsLong(), known, answers, fallbackNames)
             .view(groupsThatTookWrites::contains);
     lastView.groups().stream()

@@ -84,9 +84,9 @@ public record ClusterView(
 
   /**
    * Returns a copy that includes the cluster state stored in the metadata group. Removed groups and
-   * nodes are omitted even if a node still reports them. So are their availability events (which
-   * polling "observes externally"), and those of a group that is still bootstrapping ({@code
-   * FOUNDING}).
+   * nodes are omitted even if a node still reports them. Externally observed events (availability
+   * changes that polling detects, such as a lost quorum) are omitted for them, and for a group that
+   * is still bootstrapping ({@code FOUNDING}).
    */
   public ClusterView withState(ClusterState state) {
     Predicate<Node> isRemoved =

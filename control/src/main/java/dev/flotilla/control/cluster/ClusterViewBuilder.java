@@ -331,6 +331,8 @@ final class ClusterViewBuilder {
         node.status().getEventsList().stream()
             .map(event -> ClusterEvent.of(node.name(), event, formatter))
             .flatMap(Optional::stream)
+            // A client's deletion of a database, prefix or range is listed once, even if several
+            // nodes report it.
             .filter(event -> event.kind() != Kind.MASS_DELETION || !events.contains(event))
             .forEach(events::add);
       }

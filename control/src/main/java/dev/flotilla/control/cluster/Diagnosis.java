@@ -117,6 +117,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       }
       GroupLocks.listFrom(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
       findings.addAll(MaintenanceFindings.of(view));
+      // These cover data centers, storage quotas, and Redis commands that exceeded a limit.
       findings.addAll(SiteFindings.of(view));
       findings.addAll(QuotaFindings.of(view));
       findings.addAll(LimitFindings.of(view));
@@ -399,7 +400,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (groups.isEmpty() || reportedNodes.contains(node.id())) {
         return;
       }
-      // Right after a crash, the leader's last contact with the node is still recent.
+      // Right after a crash, the leader's last contact with the node is still recent, and does not
+      // show that the node is alive. The id in the status is 0 if the node has never responded.
       boolean isRecent =
           node.status().getNode() != 0
               && view.atMillis() - node.sinceMillis() < RECENT_FAILURE_MILLIS;

@@ -147,6 +147,7 @@ final class HealthFindings {
                 .filter(leader -> leader.id() != 0 && !leader.answers())
                 .filter(leader ->
                     isIsolatedFromBalancers(leader)
+                        // "down" means that the connection failed, as opposed to a timeout.
                         || (!leader.problem().equals("down")
                             && replica.hasSinceLeaderContactMillis()
                             && replica.getSinceLeaderContactMillis() < LEADER_CONTACT_MILLIS)))

@@ -126,8 +126,8 @@ public final class LayoutRefresh implements AutoCloseable {
     if (answer.getClusterId().equals(router.layout().clusterId())) {
       updateRouter(router, answer);
       listener.accept(answer);
-      // Slow down once every seed has been polled, or immediately if the feature level (the
-      // cluster-wide version) is that of release 0.2 or later.
+      // Slow down once every seed has been polled, or the router has learned the cluster's feature
+      // level (its format version). A level below V0_2 means that no recorded level is known.
       boolean allSeedsPolled = pollCount >= seeds.size();
       if (allSeedsPolled || router.layout().level() >= Levels.V0_2) {
         pauseNanos = MAX_PAUSE_NANOS;

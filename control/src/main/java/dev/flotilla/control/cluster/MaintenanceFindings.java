@@ -294,6 +294,7 @@ final class MaintenanceFindings {
 
   private void add(Group group, Phrase cause, Phrase remedy, Runbook runbook) {
     List<String> name = List.of(group.name());
+    // The group is both affected and the text's subject. No commands or start time (0) are given.
     findings.add(new Finding(Severity.WARN, name, name, cause, remedy, List.of(), runbook, 0));
   }
 

@@ -50,6 +50,8 @@ public final class ClusterDriver implements AutoCloseable {
   private final RouterEnvironment environment;
   private final LongSupplier wallMillis;
   private final PlacementOptions placement;
+
+  /** Activates new groups and removes drained ones, preserving their quota counters. */
   private final GroupLifecycle groups;
 
   /**
@@ -107,7 +109,8 @@ public final class ClusterDriver implements AutoCloseable {
   }
 
   /**
-   * Receives each version of the cluster state that the node sees. May be called from any thread.
+   * Receives each version of the cluster state that the node sees. The driver is idle below the
+   * feature level of release 0.2, where groups and slots are fixed. May be called from any thread.
    */
   public void update(ClusterState next) {
     callbacks.execute(() -> {
@@ -150,6 +153,8 @@ public final class ClusterDriver implements AutoCloseable {
         .dueChanges(baseState, reports, nowNanos)
         .forEach(change -> writes.add(store.commit(change)));
     valueLimitRaiser.next(baseState).ifPresent(change -> writes.add(store.commit(change)));
+    // Automatic placement, which release 0.3 introduced, first needs the configuration file's
+    // settings.
     if (baseState.featureLevel() >= Levels.V0_3 && !baseState.placement().getHasFileSettings()) {
       writes.add(store.commit(withFileSettings(baseState)));
     } else {

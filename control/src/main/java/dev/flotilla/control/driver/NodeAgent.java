@@ -83,8 +83,13 @@ public final class NodeAgent implements AutoCloseable {
   private final int metaGroup;
   private final Set<Integer> groupsToJoin;
   private final StateStore store;
+
+  /** The timer and the source of randomness, which a simulation can replace. */
   private final RouterEnvironment environment;
+
+  /** Wraps each round in order to report its failure. The agent schedules the rounds itself. */
   private final PeriodicTask roundTask;
+
   private final Executor serial;
   private final Backoff backoff;
 

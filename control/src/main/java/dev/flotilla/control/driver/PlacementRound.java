@@ -101,6 +101,7 @@ final class PlacementRound {
   void start(Plan plan) {
     plan.startableSteps().forEach(this::start);
     if (!plan.drained().isEmpty()) {
+      // Removal also ends the node's maintenance mode ("paused").
       NodeSpec node = Objects.requireNonNull(state.nodes().get(plan.drained().first()));
       change
           .requireNoWrites(StateKeys.GROUPS)

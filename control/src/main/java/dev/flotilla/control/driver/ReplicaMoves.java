@@ -136,6 +136,10 @@ final class ReplicaMoves {
             MAX_CATCH_UP_MILLIS);
   }
 
+  /**
+   * Returns whether the node has opened a replica of the group. A move's destination does so when
+   * it sees the move in the cluster state.
+   */
   private static boolean hosts(NodeReports reports, int node, int group) {
     return reports.of(node).stream()
         .flatMap(status -> status.getReplicasList().stream())

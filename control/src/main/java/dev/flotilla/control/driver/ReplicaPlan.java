@@ -115,9 +115,8 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   }
 
   private static boolean isRemovalCommitted(@Nullable GroupLayout group, ReplicaStatus replica) {
-    // A membership at index 0 comes from the configuration file. No leader has committed it, and a
-    // group whose data was converted from the oldest on-disk format may have been bootstrapped on
-    // other nodes than it lists.
+    // A membership at index 0 comes from the configuration file, and no leader has committed it.
+    // The actual members may differ if the group's data predates the metadata group.
     return group != null
         && (group.getMembers().getIndex() > 0 || replica.getMembersCount() == 0)
         && !isOlder(group.getMembers(), replica.getMembershipTerm(), replica.getMembershipIndex());

@@ -33,7 +33,10 @@ public final class HealthMonitor {
 
   private final StateStore store;
   private final NodeCalls nodes;
+
+  /** The clock and timer. */
   private final RouterEnvironment environment;
+
   private final PeriodicTask assessments;
   private final PeriodicTask polls;
   private final LongSupplier wallMillis;
@@ -137,6 +140,10 @@ public final class HealthMonitor {
     onAssessed.run();
   }
 
+  /**
+   * Logs the changed marks. A perfect health score is assumed, so that the logged state depends
+   * only on the mark.
+   */
   private static void logChanges(ClusterState before, ClusterState after) {
     for (int node : after.addresses().keySet()) {
       HealthMark mark = comparableMark(after, node);

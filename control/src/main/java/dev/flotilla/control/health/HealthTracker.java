@@ -123,6 +123,10 @@ final class HealthTracker {
     return new HealthView(view);
   }
 
+  /**
+   * Classifies a node that does not respond to the driver. It is suspect until other nodes, too,
+   * have been unable to reach it for the configured time, and then dead.
+   */
   private Liveness livenessOfUnresponsive(
       NodeHistory history, HealthMark mark, HealthSettings settings) {
     boolean staysDead =
@@ -180,8 +184,8 @@ final class HealthTracker {
             change.put(StateKeys.HEALTH + each.getKey(), each.getValue());
           }
         });
-    // Without this condition, two concurrent drivers could each degrade a different voter of the
-    // same group.
+    // The change fails if a mark has been written in the meantime. Otherwise two concurrent drivers
+    // could each degrade a different voter of the same group.
     return change.requireNoWrites(StateKeys.HEALTH);
   }
 

@@ -81,8 +81,8 @@ public final class Scores {
         2_000,
         Scores::applyLag,
         entries -> "it has " + (long) entries + " committed entries left to apply");
-    // The floor keeps this score at 50 or more, because moving leaders off a busy node would only
-    // move the load with them.
+    // A utilization never exceeds the floor of 1, so this score stays at 50 or more. Moving leaders
+    // off a busy node would only move the load with them.
     addMetric(
         Symptom.SYMPTOM_BUSY_LOOP,
         1,

@@ -82,6 +82,8 @@ final class CopyPhase {
   /**
    * Creates the copy phase of a move.
    *
+   * @param limits how long this attempt may freeze the slots, and whether it is throttled under
+   *     client load
    * @param slotsAvailable completes when the move has been committed or aborted and a group serves
    *     the slots again
    */

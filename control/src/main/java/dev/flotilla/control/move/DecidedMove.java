@@ -114,7 +114,8 @@ final class DecidedMove {
 
   /**
    * Runs one step of checking that the data which the source is about to delete has the digest that
-   * the target accepted. Completes with true once the digests match.
+   * the target accepted. {@code measureSlots} returns the digest of the next batch of records.
+   * Completes with true once the digests match.
    */
   private CompletableFuture<Boolean> verify() {
     int source = move.getSource();

@@ -72,7 +72,10 @@ final class MoveAttempt {
     return slotsAvailable;
   }
 
-  /** Runs a new move, which may migrate only a subset of the proposed slots. */
+  /**
+   * Runs a new move, which may migrate only a subset of the proposed slots. A move that cannot
+   * begin is postponed: its record in the metadata group keeps waiting for another attempt.
+   */
   CompletableFuture<?> begin() {
     startNanos = OptionalLong.of(context.timers().nanoTime());
     return MovePreparation.prepare(context, move)

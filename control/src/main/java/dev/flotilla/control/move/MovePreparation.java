@@ -134,6 +134,7 @@ final class MovePreparation {
     if (cursor.isEmpty() || ++surveySteps == MAX_SURVEY_STEPS) {
       return completedFuture(true);
     }
+    // Under client load, pause between survey steps.
     return context.throttle().awaitBudget(proposed).thenApply(_ -> false);
   }
 }

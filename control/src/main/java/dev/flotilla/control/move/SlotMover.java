@@ -173,7 +173,8 @@ public final class SlotMover {
   }
 
   /**
-   * Starts a move from the source to a target group that is free, if there is one.
+   * Starts a move from the source to a target group that is not already receiving slots, if there
+   * is one.
    *
    * @param last the record of the source's failed attempts, or null if there were none
    */
@@ -206,13 +207,17 @@ public final class SlotMover {
     return new MoveAttempt(context, options.listener(), move, limitsOf(move.getSource()));
   }
 
+  /**
+   * Returns the limits for the source's next move, such as its number of slots, which adapt to the
+   * outcomes of earlier attempts.
+   */
   private AttemptLimits limitsOf(int source) {
     return limits.getOrDefault(source, AttemptLimits.initial(options.settings()));
   }
 
   private void track(int source, MoveAttempt attempt, CompletableFuture<?> ended) {
     running.put(source, attempt);
-    // Plan again as soon as the move is decided and its slots are served again.
+    // Plan again as soon as the move has committed or aborted and its slots are served again.
     var _ = attempt.slotsAvailable().thenRun(this::schedulePlan);
     var _ =
         ended.whenComplete((_, failure) -> {

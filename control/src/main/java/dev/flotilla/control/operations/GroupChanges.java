@@ -100,7 +100,8 @@ final class GroupChanges {
             .setName(request.name())
             .setKind(kind)
             .setWeight(kind == GroupKind.GROUP_KIND_KV ? Math.max(1, request.weight()) : 0)
-            // Pinning keeps rebalancing from moving replicas off the nodes that the operator chose.
+            // Pinning keeps automatic rebalancing, which release 0.3 introduced, from moving
+            // replicas off the nodes that the operator chose.
             .setPinned(!request.nodes().isEmpty() && state.featureLevel() >= Levels.V0_3)
             .setState(GroupState.GROUP_STATE_FOUNDING);
     // The spec is the group's desired state, and the layout lists its current members for routing.

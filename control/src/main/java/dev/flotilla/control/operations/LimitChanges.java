@@ -21,6 +21,7 @@ final class LimitChanges {
       throw RefusedChange.invalid(
           "The limit of a value is from 1 to %s.".formatted(Sizes.format(ValueLimits.MAX_BYTES)));
     }
+    // The desired limit includes a pending increase, which is still being rolled out to the groups.
     int currentTarget = state.desiredValueLimit();
     if (bytes < currentTarget) {
       throw RefusedChange.conflict(

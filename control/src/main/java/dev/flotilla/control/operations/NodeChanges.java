@@ -26,6 +26,7 @@ final class NodeChanges {
 
   NodeChanges(ClusterState state) {
     this.state = state;
+    // The change commits only if no node's record has been written since the state was read.
     this.change = new StateChange(state).requireNoWrites(StateKeys.NODES);
   }
 

@@ -49,7 +49,9 @@ public record Overview(
   /**
    * A Raft group.
    *
+   * @param kind {@code kv} for sharded keys, or {@code mvcc} for an etcd-style store
    * @param state {@code founding} (bootstrapping), {@code active} or {@code draining}
+   * @param weight the group's relative share of the slots
    * @param wantedSlots the number of slots that the group will own once all migrations are done
    * @param leader the name of the leader's node, or null if unknown
    */
@@ -135,6 +137,7 @@ public record Overview(
             .map(node -> node(state, reports, health, node))
             .toList(),
         progress(state, reports, health, nowMillis),
+        // Each site, with the groups that its failure would affect.
         SiteLossAnalysis.of(state, reports),
         SiteRoundTrip.of(state, reports));
   }

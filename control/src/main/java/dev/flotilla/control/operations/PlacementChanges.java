@@ -83,6 +83,7 @@ final class PlacementChanges {
    * decommissioned.
    */
   private void checkSites(List<String> sites) {
+    // Sites need the feature level (the cluster-wide format version) of release 0.5.
     if (state.featureLevel() < Levels.V0_5) {
       throw RefusedChange.conflict(
           "The cluster can still go back to 0.4, which knows no sites. Once all processes are"

@@ -20,8 +20,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Determines which groups would lose their quorum, or could lose writes, if a site (data centre)
- * failed. This class performs no I/O.
+ * Determines which groups would lose their quorum if a site (data centre) failed, and which could
+ * lose acknowledged writes because that site holds a majority of their voters. This class performs
+ * no I/O.
  */
 final class SiteLossAnalysis {
   /**

@@ -143,7 +143,7 @@ final class DataSizeBalance {
 
   /**
    * Blocks the cluster's first slot migration while Java clients of release 0.1 may be in use,
-   * because it would lock them out.
+   * because they cannot follow a slot to another group.
    */
   private Optional<String> checkOldClients() {
     ClusterState state = draft.state;

@@ -21,6 +21,7 @@ final class DestinationSelector {
     this.candidates =
         draft.nodes().stream()
             .filter(node -> SafetyLimits.isReachableTarget(node) && node.acceptsReplicas())
+            // If the configuration lists sites, only those are allowed.
             .filter(draft.sites::isInAllowedSite)
             .toList();
     this.limits = limits;
@@ -100,9 +101,9 @@ final class DestinationSelector {
 
   /**
    * Returns the node that best spreads the group over zones and machines. Ties go to a node that is
-   * not degraded, has the fewest replicas, and is not receiving one, in that order. After the loss
-   * of a zone this method runs for thousands of groups, so the remaining checks run only for a node
-   * that beats the best so far.
+   * not degraded (marked as performing poorly), has the fewest replicas, and is not receiving one,
+   * in that order. After the loss of a zone this method runs for thousands of groups, so the
+   * remaining checks run only for a node that beats the best so far.
    */
   private Optional<DraftNode> best(
       List<DraftNode> voters, @Nullable DraftNode from, Predicate<DraftNode> allowed) {

@@ -69,9 +69,9 @@ final class LeaderRules {
             .filter(node -> SafetyLimits.canLead(group, node))
             .min(bestLeaderFirst(group));
     if (target.isPresent()) {
-      // A transfer to a more preferred site (lower rank) skips the check for many unreachable
-      // nodes, which checkAutomaticStepsAllowed adds. Even a blocked transfer counts as planned, so
-      // moveToPreferredSite would skip the group.
+      // Unlike other automatic steps, a transfer to a more preferred site (lower rank) may start
+      // while many nodes are unreachable. If the transfer were blocked here, it would still count
+      // as planned, and moveToPreferredSite would skip the group.
       Optional<String> blockReason =
           target.get().siteRank < from.siteRank
               ? limits.checkPlacementEnabled()
@@ -295,6 +295,10 @@ final class LeaderRules {
         && SafetyLimits.canLead(hop.group, hop.to);
   }
 
+  /**
+   * Returns why a transfer must wait. The metadata group's leader stays while it waits to declare a
+   * node dead, because a successor would restart that timeout.
+   */
   private Optional<String> checkHop(Hop hop) {
     return limits
         .checkLeaderCooldown(hop.group)
@@ -325,7 +329,7 @@ final class LeaderRules {
 
   /**
    * Blocks a chain while earlier transfers are waiting, because the chain was planned as if they
-   * were done.
+   * were done. Steps without a destination (0) do not count as done.
    */
   private Optional<String> checkNoWaitingTransfers() {
     return draft.steps.stream()

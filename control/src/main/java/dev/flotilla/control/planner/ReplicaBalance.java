@@ -16,6 +16,11 @@ import org.jspecify.annotations.Nullable;
 final class ReplicaBalance {
   private final Draft draft;
   private final SafetyLimits limits;
+
+  /**
+   * The healthy nodes that accept replicas, within the configured sites (data centres) if there are
+   * any.
+   */
   private final List<DraftNode> targets;
 
   ReplicaBalance(Draft draft, SafetyLimits limits) {
@@ -87,9 +92,10 @@ final class ReplicaBalance {
   }
 
   /**
-   * Returns whether the move is allowed. An operator must not have pinned the group to its nodes,
-   * or configured the two nodes in different pools. The move must neither concentrate the voters in
-   * fewer zones or machines nor give one site (data centre) a majority.
+   * Returns whether the move is allowed. The group must be active (neither bootstrapping nor being
+   * removed). An operator must not have pinned the group to its nodes, or configured the two nodes
+   * in different pools. The move must neither concentrate the voters in fewer zones or machines nor
+   * give one site (data centre) a majority.
    */
   private boolean mayMove(DraftGroup group, DraftNode from, DraftNode to) {
     return group.isActive()
@@ -120,6 +126,9 @@ final class ReplicaBalance {
             .orElseThrow();
   }
 
+  /**
+   * Plans the move, which waits for urgent moves: those off nodes that are dead or being removed.
+   */
   private void move(DraftGroup group, DraftNode from, DraftNode to) {
     Optional<String> blockReason =
         limits

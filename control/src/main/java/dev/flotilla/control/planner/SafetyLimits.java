@@ -157,6 +157,8 @@ final class SafetyLimits {
       boolean hasMajority =
           2 * group.voters.stream().filter(voter -> voter.reachable).count() > group.voters.size();
       boolean isKnown = group.leader != null && group.voters.contains(group.leader);
+      // The spec is the group's desired state. An active group is neither being bootstrapped nor
+      // being removed.
       if (group.spec.hasLeaderMove() || (!isKnown && group.isActive() && hasMajority)) {
         return blocked("%s is changing its leader", group.name);
       }

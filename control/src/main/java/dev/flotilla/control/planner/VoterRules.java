@@ -43,8 +43,9 @@ final class VoterRules {
   }
 
   /**
-   * Runs the checks that apply to every replica move. Returns why the move must wait, or empty if
-   * it may start.
+   * Runs the checks that apply to every replica move. A membership is settled if the leader has the
+   * voters that the plan assumes and can start a change. Returns why the move must wait, or empty
+   * if it may start.
    */
   static Optional<String> checkMove(DraftGroup group, DraftNode to) {
     return SafetyLimits.checkNoOtherMove(group)
@@ -52,7 +53,10 @@ final class VoterRules {
         .or(() -> SafetyLimits.checkNoIncomingSnapshot(to));
   }
 
-  /** Runs the stricter group checks for a move that only optimizes the placement. */
+  /**
+   * Runs the stricter group checks for a move that only optimizes the placement, unlike the urgent
+   * repairs and drains.
+   */
   static Optional<String> checkNonUrgentMove(SafetyLimits limits, DraftGroup group) {
     return SafetyLimits.checkNoOtherMove(group)
         .or(() -> SafetyLimits.checkGroupStable(group))
@@ -157,7 +161,7 @@ final class VoterRules {
   }
 
   void spreadOverFailureDomains() {
-    // A balancing target is a healthy node that accepts more replicas.
+    // The healthy nodes that accept more replicas, within the declared sites if there are any.
     List<DraftNode> usable =
         draft.nodes().stream()
             .filter(DraftNode::isBalancingTarget)
@@ -168,6 +172,7 @@ final class VoterRules {
     int machines = (int) usable.stream().map(node -> node.machine).distinct().count();
     int limit = draft.steps.size() + Draft.MAX_STEPS_PER_RULE;
     for (DraftGroup group : draft.groups) {
+      // An active group is neither bootstrapping nor being removed.
       if (draft.steps.size() < limit
           && group.isActive()
           && !group.movesReplica

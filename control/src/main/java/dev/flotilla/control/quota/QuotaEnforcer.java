@@ -65,7 +65,10 @@ public final class QuotaEnforcer {
 
   private final StateStore store;
   private final GroupCalls calls;
+
+  /** The clock and timer. */
   private final RouterEnvironment environment;
+
   private final QuotaUsageCollector usageCollector;
   private final PeriodicTask rounds;
   private final Map<Integer, GroupEviction> evictions = new TreeMap<>();
@@ -104,7 +107,8 @@ public final class QuotaEnforcer {
   /**
    * Preserves a group's counts of evicted keys and refused writes, so that the totals do not fall
    * when the group is removed. The counts are added to each quota's {@code retired} fields as part
-   * of {@code removal}.
+   * of {@code removal}. Those fields need release 0.6's feature level (the cluster-wide format
+   * version).
    */
   public void keepCountersOfRemovedGroup(ClusterState baseState, int group, StateChange removal) {
     QuotaList.Builder next = QuotaList.newBuilder();
@@ -191,7 +195,7 @@ public final class QuotaEnforcer {
         .setFullMillis(isFull ? FULL_TTL_MILLIS : 0)
         // At 1.5 times the limit a quota is overfull: unlike a merely full one, it rejects a
         // transaction that adds bytes even if it also removes a key. This needs release 0.6's
-        // feature level (the cluster-wide format version).
+        // feature level.
         .setOverfull(baseState.featureLevel() >= Levels.V0_6 && unevictable - limit >= limit / 2)
         .build();
   }

@@ -37,8 +37,8 @@ final class ResolverCalls {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * How long a group's failure is remembered. This exceeds the resolver's polling interval, so a
-   * group that has not been called again by then is no longer needed.
+   * How long a group's failure is remembered. The resolver retries sooner than this, so if it has
+   * not called the group again by then, it has no work left there.
    */
   private static final long FAILURE_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -99,9 +99,9 @@ final class ResolverCalls {
           if (result.isEmpty() || result.get().getStatus() == Status.STATUS_OK) {
             callback.accept(result);
           } else if (command.hasResolve()) {
-            // A Resolve command commits or rolls back a transaction's locks, slot by slot. A large
-            // transaction takes many such commands, and the result's number says how many slots are
-            // done.
+            // The status is IN_PROGRESS. A Resolve command commits or rolls back a transaction's
+            // locks, slot by slot. A large transaction takes many such commands, and the result's
+            // number says how many slots are done.
             List<SlotLock> locks = command.getResolve().getLocksList();
             command
                 .getResolveBuilder()

@@ -116,6 +116,7 @@ public final class RestartPermit {
             .setToken(token)
             .setStartedAtMillis(view.atMillis())
             .setExpiresAtMillis(wallMillis.getAsLong() + validity.toMillis())
+            // The pid and the uptime identify the process that is to be stopped.
             .setPid(process.getPid())
             .setUptimeMillis(process.getUptimeMillis())
             .build();

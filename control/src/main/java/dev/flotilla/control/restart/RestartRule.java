@@ -126,6 +126,7 @@ public record RestartRule(ClusterView view) {
       return "does not vote yet";
     }
     Member leader = group.leader();
+    // getOutOfService() is the reason why the state machine cannot serve clients, if any.
     boolean caughtUp =
         leader != null
             && member.replica().getOutOfService().isEmpty()

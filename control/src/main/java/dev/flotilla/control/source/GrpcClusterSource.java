@@ -195,6 +195,7 @@ public final class GrpcClusterSource implements ClusterSource {
         "read the log of group " + group + " from " + fromIndex,
         retryTimeout,
         attempt -> {
+          // The first attempt uses the cached topology, and each retry polls the nodes again.
           TopologySnapshot topology = nodes.topology(attempt);
           if (attempt == 0 && topology.replicasOf(group).isEmpty()) {
             throw unavailable("no replica is known");

@@ -163,7 +163,10 @@ public final class ClusterState {
     return record(StateKeys.SETTINGS, Settings.parser()).orElse(Settings.getDefaultInstance());
   }
 
-  /** Returns the maximum value size that is in effect in every group. */
+  /**
+   * Returns the maximum value size that is in effect in every group. If none is stored, the limit
+   * of the releases before 0.5 applies.
+   */
   public int valueLimit() {
     return valueLimitOf(copy).orElse(ValueLimits.LEGACY_MAX_BYTES);
   }

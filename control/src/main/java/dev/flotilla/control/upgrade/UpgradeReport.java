@@ -28,7 +28,10 @@ public record UpgradeReport(ClusterView view) {
     return node.answers() && node.status().getNewestLevel() >= Levels.NEWEST;
   }
 
-  /** Returns the highest feature level that any node has read from the metadata group. */
+  /**
+   * Returns the highest feature level that any node has read from the metadata group, or else the
+   * lowest level, that of release 0.1.
+   */
   public int level() {
     return statuses().stream().mapToInt(NodeStatus::getLevel).reduce(Levels.V0_1, Math::max);
   }

@@ -26,7 +26,9 @@ public final class CountQueries {
   /** Limits how many entries of the expiry index one query reads. */
   private static final int MAX_DUE_RECORDS = 10_000;
 
+  /** The group's replicated state, including the progress of its moves. */
   private final MovableState state;
+
   private final RecordStore records;
   private final DatabaseCounters counters;
 
@@ -77,6 +79,8 @@ public final class CountQueries {
         count.addDatabases(databaseCount);
       }
     }
+    // Unlike the due keys, expiredKeys is the running total of expired keys that are no longer
+    // stored.
     return count.setState(KeyspaceCount.State.STATE_COUNTED).setExpiredKeys(counters.expiredKeys());
   }
 

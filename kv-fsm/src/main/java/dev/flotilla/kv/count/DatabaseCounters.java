@@ -166,8 +166,8 @@ public final class DatabaseCounters implements KeyListener {
   }
 
   /**
-   * Visits the record keys of all databases until the visitor returns false. Returns whether any
-   * key exists.
+   * Visits the record keys of all databases, using the index that sorts keys by name, until the
+   * visitor returns false. Returns whether any key exists.
    */
   private boolean scanIndex(Predicate<byte[]> visitor) {
     boolean[] found = {false};

@@ -82,6 +82,7 @@ public final class InMemoryEngine implements KvEngine {
     }
     flushed = false;
     writes.replay((key, value) -> {
+      // A sentinel value marks a delete.
       if (KvEngine.isAbsent(value)) {
         entries.remove(key);
       } else {

@@ -161,6 +161,8 @@ final class RocksDatabase implements AutoCloseable {
         .setCacheIndexAndFilterBlocks(true)
         .setCacheIndexAndFilterBlocksWithHighPriority(true)
         .setPinTopLevelIndexAndFilter(true)
+        // Only some of a node's databases may pin, because hundreds would overfill the shared
+        // cache.
         .setPinL0FilterAndIndexBlocksInCache(resources.canPinLevel0());
   }
 

@@ -115,7 +115,8 @@ public final class RocksDbEngine implements KvEngine {
   public void tryMultiGet(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
     checkOpen();
     try {
-      // A null value means that the key is absent, was not read, or is corrupt.
+      // A null value means that the key is absent, is corrupt, or was skipped because the call
+      // reached its size limit.
       List<byte[]> values = database.db.multiGetAsList(database.multiGetOptions, keys);
       for (int i = 0; i < keys.size(); i++) {
         if (values.get(i) != null) {

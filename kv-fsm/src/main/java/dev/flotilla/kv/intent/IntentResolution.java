@@ -77,6 +77,7 @@ public final class IntentResolution {
           || !resolveIntent(slot, intent, header.outcome() == IntentHeader.Outcome.COMMITTED)) {
         break;
       }
+      // The key becomes the header's cursor, at which the next step resumes.
       header = header.withIntents(header.intents() - 1, KeyCodec.keyOfIntent(intent.key()));
     }
     records.setHeader(slot, attempt, header.intents() == 0 ? null : header);
@@ -153,6 +154,7 @@ public final class IntentResolution {
         next = pages.get(i).getNumber();
       }
     }
+    // Record the page at which the next step resumes. The revision identifies the staged pages.
     records.replace(intentKey, intent, intent.withStaged(intent.stagedRevision(), next));
     return false;
   }

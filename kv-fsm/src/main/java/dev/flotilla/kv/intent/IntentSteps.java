@@ -161,6 +161,8 @@ public final class IntentSteps {
             IntentRecord.granted(readAndPurgeExpired(slot, key)));
       }
     }
+    // Update each header's intent count, and clear its cursor (the key at which resolving the
+    // intents resumes).
     addedBySlot.forEach((slot, added) -> {
       IntentHeader header = openHeader(slot, step);
       records.setHeader(
@@ -215,6 +217,7 @@ public final class IntentSteps {
     IntentRecord before = Objects.requireNonNull(intents.get(slot, attempt, put.getKey()));
     IntentRecord intent = before;
     if (before.stagedParts() == null) {
+      // The revision identifies the staged pages, which will be applied from page 0 on.
       intent = before.withStaged(group.revision(slot), 0);
       records.replace(KeyCodec.intent(slot, attempt, put.getKey()), before, intent);
     }

@@ -110,7 +110,7 @@ public final class MoveExecutor {
       return refused("it does not own the slots");
     }
     // Write the cached client sessions first. They would otherwise be written at the end of the
-    // apply batch, which may also contain the Trim.
+    // apply batch, possibly after a Trim in that batch has deleted the slots' records.
     sessions.flush();
     setOutgoing(MoveState.of(id, Phase.FROZEN, slots, state.entryIndex()));
     return ok();
@@ -230,6 +230,8 @@ public final class MoveExecutor {
           : refused("it has no sealed copy of the slots");
     }
     setIncoming(MoveState.done(id));
+    // MovedIn tells watchers that the slots' earlier events are in the source group's history, up
+    // to the log index of the freeze.
     state.acquireSlots(
         incoming.slots(),
         MovedIn.newBuilder()

@@ -51,6 +51,7 @@ public final class MoveQueries {
           case REPORT -> ok().setReport(report());
           case OP_NOT_SET -> refused("no query this version knows");
         };
+    // The caller derives the group's load from the count of client requests.
     return result.setClockMillis(nowMillis).setRequests(state.requestCount()).build();
   }
 
@@ -102,6 +103,7 @@ public final class MoveQueries {
               .setDigest(exporter.digest())
               .setClockMillis(nowMillis));
     }
+    // "Scanned" means that every record has been sent once. The backlog holds the later changes.
     return ok().setPage(page)
         .setScanned(exporter.isScanned())
         .setBacklogBytes(exporter.backlogBytes());
@@ -109,6 +111,7 @@ public final class MoveQueries {
 
   private MoveResult.Builder survey(long id, Survey survey) {
     MoveState outgoing = state.slotMigrations().outgoing();
+    // A survey with the id 0 belongs to no move, and may run at any time.
     if (id != 0 && !outgoing.isInPhase(id, Phase.RELEASED)) {
       return id > outgoing.id() || outgoing.isInPhase(id, Phase.FROZEN)
           ? refused("it has not released the slots")

@@ -94,6 +94,7 @@ public final class QuotaLedger implements KeyListener {
             new QuotaState(reader.readByte(), ByteString.copyFrom(reader.readBytes()));
         quota.setFlags(reader.readByte());
         quota.fullUntilMillis = reader.readNumber();
+        // The statistics count the evicted keys and rejected writes.
         quota.loadStatistics(state);
         stored.add(quota);
       }
@@ -220,7 +221,8 @@ public final class QuotaLedger implements KeyListener {
 
   /**
    * Returns the quota that covers the user key starting at {@code offset}, or null if there is
-   * none.
+   * none. In a stored key, the user key follows the slot and record type ({@link
+   * KeyCodec#PREFIX_BYTES}).
    */
   @Nullable QuotaState findCovering(byte[] key, int offset) {
     int low = 0;

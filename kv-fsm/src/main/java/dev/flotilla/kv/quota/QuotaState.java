@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A group's state for one storage quota on a key prefix: the rule, the usage counters and the
  * eviction progress. The quota has one counter for each measure (way of counting) that it needs:
- * release 0.5's legacy sizes, exact sizes, or exact sizes of volatile keys (keys with a TTL). A new
- * counter is initialized by an incremental scan of the keys.
+ * legacy sizes (release 0.5's, which miss the entries of Redis streams with consumer groups), exact
+ * sizes, or exact sizes of volatile keys (keys with a TTL). A new counter is initialized by an
+ * incremental scan of the keys.
  */
 final class QuotaState {
   // The stored bits for the flags of QuotaRule. RECOUNTS means that exact sizes are being counted

@@ -233,6 +233,7 @@ public final class QuotaSteps {
       addUsage(nowMillis, result);
     } else if (quota != null) {
       FindVictims find = query.getFind();
+      // Slots that are frozen for a migration are not served, and their usage is left out.
       long excess =
           new ServedSlotsUsage(ledger, group, quota.evictableCounter().measure).bytes(quota)
               - find.getGoal().getBytes();
@@ -264,8 +265,8 @@ public final class QuotaSteps {
         if (counter.measure == quota.enforcedCounter().measure) {
           usage.setBytes(counts.bytes(quota)).setKeys(counts.keys(quota));
         }
-        // Unlike release 0.5's measure, the exact one includes the entries of streams with consumer
-        // groups. The volatile one covers only keys with a TTL.
+        // The exact measure covers all data, including the entries of streams with consumer groups.
+        // The volatile one covers only keys with a TTL.
         if (counter.isComplete() && counter.measure == QuotaMeasure.QUOTA_MEASURE_EXACT) {
           usage.setExactBytes(counts.bytes(quota));
         }

@@ -70,6 +70,11 @@ final class VictimSearch {
   private final double oldShare;
 
   private long minAge;
+
+  /**
+   * The maximum age of a candidate. {@code UNKNOWN}, the age of keys that are not in the table,
+   * exceeds all others.
+   */
   private long maxAge = AccessTimeTable.UNKNOWN;
 
   /** The fraction of the candidates that are selected as victims. */
@@ -115,6 +120,7 @@ final class VictimSearch {
     if (candidates.isEmpty()) {
       quota.keysWithoutVictim += (long) SCANNED_NAMES_PER_VICTIM * maxKeys - namesLeft;
       sawAll |= hasPersistentKeys && quota.keysWithoutVictim >= quota.enforcedCounter().keys;
+      // Report whether another search may find victims.
       result.setMore(oldShare < 1 || !sawAll);
       // A run of persistent keys does not justify accepting more recently used victims.
       if (sawAll || !hasPersistentKeys) {

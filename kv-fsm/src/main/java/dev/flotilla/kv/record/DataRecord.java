@@ -216,12 +216,13 @@ public record DataRecord(
 
   @Override
   public int valueBytes() {
+    // A RecordHash also holds the record's length.
     return (lazyRecord == null ? loadedBytes.length : lazyRecord.hash().bytes()) - valueOffset;
   }
 
   /**
-   * Returns the size of the value and its parts, as defined by {@link KeyBytes}. A string's value
-   * is not loaded.
+   * Returns the logical (uncompressed) size of the value and its parts. A string's value is not
+   * loaded.
    */
   public long contentBytes() {
     return isCollection() ? KeyBytes.ofCollection(type, value()) : valueBytes();

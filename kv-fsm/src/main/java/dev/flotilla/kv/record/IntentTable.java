@@ -83,7 +83,9 @@ public final class IntentTable {
     return null;
   }
 
-  /** Returns whether an intent keeps the key from expiring. */
+  /**
+   * Returns whether the key has both a TTL and an intent. A key does not expire while it is locked.
+   */
   public boolean suspendsExpiry(int slot, ByteString key) {
     KeyLock lock = findLock(slot, key);
     return lock != null && lock.expiresAtMillis() != 0;

@@ -28,6 +28,7 @@ public enum RecordKind {
   SESSION(0x10) {
     @Override
     public RecordValue parse(byte[] bytes) {
+      // A session stores the time under which the expiry index lists it.
       return new Bookkeeping(bytes, Session.indexedAtMillis(bytes));
     }
 

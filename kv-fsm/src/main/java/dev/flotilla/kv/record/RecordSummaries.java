@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 public final class RecordSummaries {
   /**
    * The minimum size of a summarized value. A smaller value costs little more to read than its
-   * summary. Such a value may also be the root page of a Redis hash with expiring fields, whose
-   * {@link FieldExpiry} header a summary lacks.
+   * summary. It may also be the B+tree root of a Redis hash, which must be read anyway for its
+   * {@link FieldExpiry} header (when its fields expire). Roots are always below this size.
    */
   private static final int MIN_VALUE_BYTES = FieldExpiry.ROOT_LIMIT_BYTES;
 

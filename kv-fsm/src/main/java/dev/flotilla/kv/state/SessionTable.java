@@ -25,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Without the second phase a late retry would be executed twice: SET x is applied, its response
  * is lost, the client pauses for two hours, another client writes x, and then the retry arrives.
- * Rejecting the commands of unknown clients is not an alternative, because a client may use one
- * sequence for several sessions, so a session's first command may have any number.
+ * Rejecting the commands of unknown clients is not an alternative: a client has a separate session
+ * in each slot but may number all its commands with one counter, so a session's first command may
+ * have any number.
  *
  * <p>The expiry sweep only reclaims space, and changes no response.
  */

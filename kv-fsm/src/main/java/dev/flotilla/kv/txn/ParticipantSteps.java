@@ -64,6 +64,7 @@ public final class ParticipantSteps {
     return lock(prepare.getAttempt(), subTxn.locks(), evaluated);
   }
 
+  /** Stores one lock record per slot for an attempt (one try at committing the transaction). */
   private CommandResult lock(
       Attempt attempt, Map<Integer, List<LockRecord.Entry>> bySlot, CommandResult evaluated) {
     for (int slot : bySlot.keySet()) {

@@ -110,7 +110,8 @@ public final class PrimarySteps {
       response = mergeResults(commit, response.getResultsList());
     }
     // Each group reports the bytes that it adds to key prefixes whose storage quota is used up, and
-    // the total is checked here.
+    // the total is checked here. A transaction that also removes a key may add bytes, unless the
+    // quota is far exceeded.
     if (TxnQuotaCheck.hasGrowthReports(response)) {
       response = TxnQuotaCheck.check(response, subTxn.removesKey());
     }

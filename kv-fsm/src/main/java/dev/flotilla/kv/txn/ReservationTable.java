@@ -90,6 +90,7 @@ public final class ReservationTable {
   /**
    * Reserves the keys of the given operations, and renews the batch's other reservations.
    *
+   * @param subTxn the operations that the batch has sent to this group
    * @return whether the batch has priority on all the keys. If not, another batch will probably
    *     change what it reads
    */
@@ -183,6 +184,7 @@ public final class ReservationTable {
     return ENTRY_BYTES + key.size();
   }
 
+  /** Compares two batches by their start. The owner, a random id, breaks ties. */
   private static boolean isOlder(Claim one, Claim other) {
     return one.getStart() != other.getStart()
         ? one.getStart() < other.getStart()

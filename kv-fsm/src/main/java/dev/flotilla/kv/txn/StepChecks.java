@@ -112,6 +112,10 @@ public final class StepChecks {
     return problem != null ? problem : validatePreparedResults(commit);
   }
 
+  /**
+   * Validates the results of the other groups' prepare steps, which the commit carries so that the
+   * session can store the whole response.
+   */
   private static @Nullable String validatePreparedResults(Commit commit) {
     if (commit.getKeep() != Keep.KEEP_RESULTS) {
       return commit.getPreparedCount() == 0 ? null : "these results would not be kept";
@@ -157,8 +161,9 @@ public final class StepChecks {
 
   /**
    * Returns the size limit of a step. The sender opts in to the higher limit with the part's flag
-   * {@code large}, so that old log entries replay with their original results. The flag of the same
-   * name on a {@link Commit} is unrelated: it marks a transaction that spans several log entries.
+   * {@code large}, so that log entries written under the earlier (legacy) limit replay with their
+   * original results. The flag of the same name on a {@link Commit} is unrelated: it marks a
+   * transaction that spans several log entries.
    */
   static int maxBytes(Part part) {
     return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.LEGACY_MAX_BYTES;
@@ -202,6 +207,7 @@ public final class StepChecks {
     if (!operation.isAllowedInTransaction()) {
       return "a transaction cannot hold this operation";
     }
+    // KEEP_NOTHING marks a read-only transaction.
     if (keep == Keep.KEEP_NOTHING && !operation.isReadOnly()) {
       return "a snapshot cannot write";
     }

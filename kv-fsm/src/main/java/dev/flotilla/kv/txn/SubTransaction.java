@@ -147,6 +147,8 @@ public final class SubTransaction {
         return null;
       }
       if (record.parts() == null && !edits.isEmpty()) {
+        // A key's first parts get an id that is never reused, because parts of an earlier value may
+        // still await deletion.
         record = record.withParts(new PartsId(record.changeRevision(), ordinal));
       }
       // Only an expiry change notifies no watchers. Such a change rewrites the stored value.
@@ -302,6 +304,7 @@ public final class SubTransaction {
     for (int i = 0; i < operationKeys.size(); i++) {
       Command command = part.getOps(i);
       Key key = operationKeys.get(i);
+      // isSingleKey() selects the writes: it is false for reads and condition checks.
       QuotaRule rule =
           CommandOperation.of(command).isSingleKey()
               ? group.quotas().fullQuotaFor(command, key.recordKey)

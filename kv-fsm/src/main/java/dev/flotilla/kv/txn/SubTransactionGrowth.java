@@ -72,7 +72,7 @@ final class SubTransactionGrowth {
       return;
     }
     // A collection is a B+tree, and each PartEdit changes one page. The effect on the size is
-    // unknown without parsing the root, so assume growth.
+    // unknown without parsing the tree's root page, so assume growth.
     long added =
         edits.stream().allMatch(PartEdit::getDelete)
             ? QuotaLedger.addedBytes(recordKey, before, after)
@@ -84,8 +84,8 @@ final class SubTransactionGrowth {
   }
 
   /**
-   * Returns the net usage that a write adds, and whether the quota is overfull (at 1.5 times its
-   * limit).
+   * Returns the net usage that a write adds, and whether the quota is overfull: at 1.5 times its
+   * limit, a quota rejects added bytes even if the transaction also removes a key.
    */
   private static QuotaGrowth growthOf(
       QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {

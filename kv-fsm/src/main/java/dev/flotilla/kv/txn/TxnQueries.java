@@ -85,8 +85,8 @@ public final class TxnQueries {
         return result.setStatus(Status.STATUS_CLAIMED).build();
       }
     }
-    // The empty SlotLock says that this read has not waited for a lock before, so every pending
-    // write blocks it.
+    // A retried read may name the lock that first blocked it, and ignore newer ones. This read
+    // names none (an empty SlotLock), so every pending write blocks it.
     CommandResult conflict =
         subTxn.checkLockConflicts(lock ->
             lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis)

@@ -84,6 +84,7 @@ public interface ClusterCommands {
     }
     try (ClusterConnection cluster = options.connect(timeout, hash);
         ClusterViewFetcher views = new ClusterViewFetcher(cluster, Duration.ofSeconds(3))) {
+      // The table suggests commands. Their suffix is the --cluster option, if they need it.
       ClusterTable table = new ClusterTable(cluster.config(), views.fetch(), hash);
       options.print(
           terminal(), table.document(), table.text(terminal(), options.cluster().commandSuffix()));
@@ -101,9 +102,10 @@ public interface ClusterCommands {
   }
 
   /**
-   * Prints the status that a balancer reports: the groups, followed by topology changes in
-   * progress, sites (data centers), backup targets (storage locations), balancers, transaction
-   * locks, storage quotas and findings (health problems).
+   * Prints the status that a balancer reports: the groups, followed by spare nodes (those without
+   * replicas), topology changes in progress, sites (data centers), backup targets (storage
+   * locations), the maximum age of stale Redis reads, balancers, transaction locks, storage quotas
+   * and findings (health problems).
    */
   private int printBalancerStatus(JsonNode status, ClusterOptions options) {
     Table table = new Table("GROUP", "KIND", "LEADER", "ADDRESS", ">TERM", ">SLOTS", "MEMBERS");

@@ -89,6 +89,7 @@ final class Reconfiguration implements AutoCloseable {
    */
   Reconfiguration add(String name, @Nullable String explicitAddress) {
     nodeToAdd = resolveNodeId(name);
+    // The suffix is the --cluster option, if the suggested command needs it.
     String startCommand =
         "flotilla node " + name + " --join " + group.name() + options.cluster().commandSuffix();
     if (explicitAddress == null) {
@@ -240,9 +241,9 @@ final class Reconfiguration implements AutoCloseable {
   }
 
   /**
-   * Warns if the resulting voters would violate the rule for spreading a group across sites (data
-   * centers). Runs before the change, because the change may take a long time and the operator may
-   * interrupt it.
+   * Warns if one site (a zone that is a data center) would hold a majority of the resulting voters.
+   * Runs before the change, because the change may take a long time and the operator may interrupt
+   * it.
    */
   private void warnAboutSitePlacement() {
     ClusterLayout layout = cluster.layoutMessage();

@@ -118,6 +118,7 @@ public final class RestoreOptions {
     return new SnapshotSource(Path.of(location));
   }
 
+  /** Rejects a file whose first bytes identify a known format other than a Flotilla snapshot. */
   private static void rejectForeignFormat(Path file) throws IOException {
     byte[] head;
     try (InputStream in = Files.newInputStream(file)) {

@@ -132,7 +132,7 @@ public final class TargetOptions {
     Target directory = isS3(target) ? null : openDirectory(target);
     if (directory == null) {
       TargetSyntax.check(target);
-      var _ = s3Settings(target); // Rejects invalid options before the plugins are loaded.
+      var _ = s3Settings(target); // Fails before the S3 and encryption plugins are loaded.
     }
     Optional<Path> keyFile = keyFile();
     if (directory != null && keyFile.isEmpty()) {

@@ -75,6 +75,7 @@ final class BackupListCommand implements Callable<Integer> {
       for (Generation generation : generations) {
         coverages.add(RestoreCoverage.of(open.archive().store(), generation));
       }
+      // Determines the generation and cut that a restore would select by default.
       preview = RestorePreview.of(open.archive(), generations);
     } catch (IOException e) {
       throw BackupFailures.of(e);

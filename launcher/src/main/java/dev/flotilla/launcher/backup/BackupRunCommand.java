@@ -176,6 +176,7 @@ final class BackupRunCommand implements Callable<Integer> {
       PrivateFiles.createDirectories(directory);
       PrivateFiles.restrictToOwner(directory);
       DirectoryLock lock = DirectoryLock.acquire(directory);
+      // If root runs this command, give the lock file to the directory's owner.
       var _ = PrivateFiles.inheritOwner(directory.resolve("LOCK"));
       return lock;
     } catch (IOException e) {

@@ -86,8 +86,10 @@ final class BackupVerifyCommand implements Callable<Integer> {
               open.generations(generationFilter),
               deep ? point -> replay(archive, point, progress) : null,
               progress);
+      // Also report which point a restore would select by default.
       preview = RestorePreview.of(archive, findings.generations());
     } catch (IOException | StateStorageException e) {
+      // If the work directory is full, the error says how much space the replay needs.
       throw BackupFailures.ofRebuild(e, "twice a backup");
     }
     if (findings.backups() == 0 && findings.problems().isEmpty()) {

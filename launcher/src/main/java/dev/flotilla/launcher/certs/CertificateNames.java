@@ -66,6 +66,7 @@ public record CertificateNames(String file, CertificateIdentity identity, Set<St
     if (ConfiguredBalancers.findListed(config, name).isPresent() && role(name).isEmpty()) {
       return of(config, ProcessCredentials.BALANCER + "/" + name);
     }
+    // The number at the end of a name such as n4 is taken as a node id.
     int id = ClusterDocument.isValidName(name) ? ClusterDocument.idOf(name) : 0;
     if (id >= 1 && id <= ClusterDocument.MAX_ID && config.findNode(id).isEmpty()) {
       // The node is not in the cluster file and will register itself, so the operator supplies its

@@ -153,6 +153,7 @@ public final class LocalCluster implements LocalNodes {
   private static String setNetworkFault(
       ProcessFile cluster, ProcessFile.NodeEntry node, String operation, String resultText)
       throws RefusedException {
+    // With TLS, the request presents the admin client certificate (adminFiles).
     HttpApi.Response reply;
     try {
       reply =

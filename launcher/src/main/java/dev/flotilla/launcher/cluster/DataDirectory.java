@@ -226,9 +226,9 @@ public final class DataDirectory {
   }
 
   /**
-   * Returns the on-disk format versions of the nodes' directories; see {@link
-   * NodeDirectory#formatOf}. {@link Levels} names these versions after the releases that introduced
-   * them.
+   * Returns the on-disk format versions of the nodes' directories, with 0 for a missing,
+   * uninitialized or invalid directory. {@link Levels} names these versions after the releases that
+   * introduced them.
    */
   public static Set<Integer> formats(ClusterConfig config) {
     return config.nodes().stream()

@@ -55,6 +55,7 @@ public record JoiningNode(
    * Adds the node to the data directory's cluster file if it is absent, so that the node is started
    * with the cluster from then on.
    *
+   * @param overrides the flags and environment variables that override the file's settings
    * @return the configuration including the node
    */
   public ClusterConfig addToClusterFile(DataDirectory directory, Overrides overrides)

@@ -129,7 +129,8 @@ public final class JvmCluster {
   }
 
   /**
-   * Stops the balancer, then the nodes in {@link StopOrder}.
+   * Stops the balancer, and then the nodes: those of one group sequentially, and different groups
+   * in parallel.
    *
    * @return whether everything stopped cleanly within the timeout
    */

@@ -86,8 +86,8 @@ public final class Preflight {
   }
 
   /**
-   * Checks that the ports derived from a local cluster's base port are free, skipping overridden
-   * addresses.
+   * Checks that the ports derived from a local cluster's base port are free, skipping addresses
+   * that {@code --set} or an environment variable overrides.
    *
    * @throws CommandFailure if ports are in use; the message names each port and its process
    */

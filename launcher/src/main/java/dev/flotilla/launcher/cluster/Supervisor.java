@@ -301,8 +301,8 @@ public final class Supervisor implements AutoCloseable {
   }
 
   /**
-   * Stops the balancers, then the nodes in {@link StopOrder}. Kills the processes that do not stop
-   * in time, such as paused ones.
+   * Stops the balancers, then the nodes, one at a time within each group. Kills the processes that
+   * do not stop in time, such as paused ones.
    *
    * @return whether everything stopped cleanly
    */

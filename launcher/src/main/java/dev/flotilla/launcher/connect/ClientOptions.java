@@ -150,6 +150,9 @@ public final class ClientOptions {
         timeout);
   }
 
+  /**
+   * Returns whether the balancer rejects an anonymous request for the cluster's groups and nodes.
+   */
   private boolean needsLogIn(Balancer balancer) {
     HttpApi api = new HttpApi(balancer.url(), PROBE_TIMEOUT, tls.context(balancer.certificates()));
     try {

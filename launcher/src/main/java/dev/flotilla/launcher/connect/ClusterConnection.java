@@ -38,8 +38,8 @@ public final class ClusterConnection implements AutoCloseable {
   private static final long REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * How much longer to wait for the other nodes after one has reported a feature level below that
-   * of release 0.2.
+   * How much longer to wait for another node's layout after one node has reported a feature level
+   * at which the layout is static.
    */
   private static final long GRACE_MILLIS = 250;
 

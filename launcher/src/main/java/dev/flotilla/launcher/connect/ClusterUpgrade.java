@@ -76,7 +76,8 @@ public final class ClusterUpgrade {
 
   /**
    * Returns an upgrade report, after waiting for the transient obstacles that follow a restart to
-   * clear: a stopped balancer that is still listed, and a leader election.
+   * clear: a stopped balancer that is still listed, and a leader election. Does not wait for
+   * blocking nodes, which are unreachable or run an earlier release.
    */
   static UpgradeReport awaitReport(
       Supplier<ClusterView> views, boolean force, Poller poller, Consumer<String> progress)
@@ -143,8 +144,8 @@ public final class ClusterUpgrade {
 
   /**
    * Builds the metadata group's initial content (groups, hash ring and nodes) from the
-   * configuration file, for a cluster that has not stored it yet. Omits nodes that are not running,
-   * because they have left the cluster and must not be assigned replicas.
+   * configuration file, for an upgrade from release 0.1, which did not store all of it. Omits nodes
+   * that are not running, because they have left the cluster and must not be assigned replicas.
    */
   private static InitialClusterState initialState(ClusterConfig config, ClusterView view) {
     InitialClusterState fromFile = FileLayout.initialStateForExistingData(config);

@@ -135,6 +135,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
     ExecutorService loop =
         Executors.newSingleThreadExecutor(
             Thread.ofPlatform().daemon().name("flotilla-exchange").factory());
+    // The environment is only a clock, a timer and a random generator.
     RouterEnvironment environment =
         new RouterEnvironment(System::nanoTime, timer, new SecureRandom());
     return new Resources(

@@ -279,6 +279,7 @@ public final class HttpApi {
     if (path.startsWith(KV_PATH)) {
       return path.startsWith(KV_PATH + "?") && response.document().path("keys").isArray();
     }
+    // This path does not exist, so it provokes an error that has the header.
     return !exchange("GET", "/v1/identify", Map.of(), EMPTY_BODY).group().isEmpty();
   }
 

@@ -316,6 +316,7 @@ record BatchLine(
   }
 
   private static String unknownField(ObjectNode operation, String field, List<String> fields) {
+    // Recognize the output of flotilla export, whose last line has the total number of keys.
     if (!operation.has("op") && (operation.has("revision") || operation.has(ExportMarkers.TOTAL))) {
       return "It is a line of an export, which flotilla import reads.";
     }

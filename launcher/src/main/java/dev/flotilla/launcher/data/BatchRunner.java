@@ -22,6 +22,7 @@ import tools.jackson.databind.node.ObjectNode;
  * resent. Nothing else is sent twice.
  */
 final class BatchRunner {
+  /** The balancer's limit on the operations in one request from a user. */
   private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
 
   /** The maximum size of a batch, which bounds memory use. A larger operation is sent alone. */

@@ -92,6 +92,7 @@ public final class DuCommand implements Callable<Integer> {
     if (sizes.path("restricted").asBoolean(false)) {
       terminal.printErr("note: only the keys that you may read are counted.");
     } else if (keys(sizes) == 0 && !prefix.isEmpty()) {
+      // Point out likely mistakes: a wildcard, or a Redis key name without its database's prefix.
       terminal.printErr("note: " + PatternHint.of(prefix).orElse(DatabaseHint.NO_KEY));
     }
     return ExitCode.DONE;

@@ -102,6 +102,8 @@ public final class ExportCommand implements Callable<Integer> {
           new StoreSource(
               options.bulkConnection(client),
               KeyInterval.ofPrefix(ByteString.copyFromUtf8(prefix)),
+              // FOR_REDIS returns function libraries separately from keys, and rereads a collection
+              // that changes during the read.
               isRdb() ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
               new KeyCountEstimate(options.client(), prefix),
               report),
@@ -172,6 +174,8 @@ public final class ExportCommand implements Callable<Integer> {
           redis.run(
               port,
               scope ->
+                  // The feed of changed keys. watchesExpiry() says whether TTL changes are
+                  // included.
                   new FlotillaChanges(
                       exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
               terminal,

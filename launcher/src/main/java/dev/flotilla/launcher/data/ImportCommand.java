@@ -147,6 +147,7 @@ public final class ImportCommand implements Callable<Integer> {
         source = new JsonSource(input, partial, System::currentTimeMillis, report, warnings::add);
       }
       StoreTarget target = storeTarget(options.bulkConnection(client), exchange.level(), report);
+      // The quota check warns if imported keys fall under a storage quota that may evict them.
       Copier.copy(
           source,
           new CopyWarnings(options.client()).withQuotaCheck(target, report),

@@ -69,6 +69,7 @@ public final class GuardProcess {
       server.bind(UnixDomainSocketAddress.of(socket));
       ProcessBuilder builder = new ProcessBuilder(commandLine(socket, command)).inheritIO();
       builder.environment().put(CallerEnvironment.TOKEN_VARIABLE, Long.toString(fencingToken));
+      // Variables such as JAVA_TOOL_OPTIONS are meant for the command, not for the guard's JVM.
       CallerEnvironment.removeJavaOptions(builder.environment());
       Process guard = builder.start();
       // Unblocks accept() if the guard exits without connecting.

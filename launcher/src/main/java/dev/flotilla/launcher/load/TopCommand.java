@@ -114,6 +114,7 @@ public final class TopCommand implements Callable<Integer> {
               .formatted(LoadFormat.rate(report.directPerSecond())));
     }
     LoadFormat.warning(terminal, report.sources()).ifPresent(lines::add);
+    // Findings are notable observations about the load, one sentence each.
     report.findings().forEach(finding -> lines.add(terminal.yellow(OneLine.printable(finding))));
     return lines;
   }

@@ -97,6 +97,7 @@ public final class BalancerCommand implements Callable<Integer> {
     SettingWarnings.ofBalancer(cluster).forEach(terminal::printErr);
     HostPort listen = cluster.balancer().listen();
     Preflight.requireTlsIfExposed(cluster, Map.of("balancer http", listen));
+    // At boot, the network interface may not be up yet.
     Preflight.awaitAddresses(Map.of("balancer http", listen), Poller.SYSTEM, terminal::printErr);
     Preflight.requireFreePorts(
         Map.of("balancer http", listen),
@@ -116,6 +117,7 @@ public final class BalancerCommand implements Callable<Integer> {
     }
     cluster = withRedis(cluster, overrides);
     String log = logName(cluster.balancer());
+    // Starts logging (true allows a copy on standard output), and installs the signal handlers.
     StopSignals signals =
         ServerStartup.begin(
             terminal, cluster, cluster.logDirectory(), overrides, log, true, supervised);

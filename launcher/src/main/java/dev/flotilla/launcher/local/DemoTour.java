@@ -163,6 +163,7 @@ final class DemoTour {
 
     printStep("All replicas have the same state", "flotilla verify");
     StateComparison comparison = new StateComparison();
+    // The argument true makes each replica report a hash of its state.
     try (ClusterConnection cluster = new ClusterConnection(config, HASH_TIMEOUT, true)) {
       terminal.progress("waiting for replicas at the same index");
       if (!comparison.poll(cluster, WAIT_TIMEOUT)) {

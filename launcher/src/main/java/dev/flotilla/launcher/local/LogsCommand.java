@@ -113,7 +113,8 @@ public final class LogsCommand implements Callable<Integer> {
     String selector =
         name == null ? LogSession.LOG_SUFFIX : name.equals(AUDIT) ? LogSession.AUDIT_SUFFIX : name;
     Predicate<String> matches = line -> line.contains(grep);
-    // The balancer and every node each log a mass deletion, so the duplicates are filtered out.
+    // The balancer and every node each log a mass deletion (such as FLUSHDB), so the duplicates are
+    // filtered out.
     try (LogSession session =
         new LogSession(directory, selector, matches.and(new DuplicateDeletionFilter()))) {
       if (session.isEmpty()) {

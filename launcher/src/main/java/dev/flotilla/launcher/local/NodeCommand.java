@@ -142,7 +142,10 @@ public final class NodeCommand implements Callable<Integer> {
       description = "Allows partitioning this node through its HTTP port. For demonstrations.")
   private boolean chaos;
 
-  /** A legacy alias of {@code --set bootstrap=true}. */
+  /**
+   * A legacy alias of {@code --set bootstrap=true}, with which a node without data initializes its
+   * groups instead of waiting for other members.
+   */
   @Option(names = "--bootstrap", hidden = true)
   private boolean bootstrap;
 
@@ -160,6 +163,7 @@ public final class NodeCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Overrides explicitOverrides = set.overrides(bootstrap ? List.of("bootstrap=true") : List.of());
     String nodeName = resolveName();
+    // Inherit the setting overrides of a running "flotilla up", if there is one.
     Overrides overrides = clusterOption.withRunningOverrides(explicitOverrides);
     ClusterConfig cluster = loadConfig(nodeName, overrides);
     ClusterConfig.Node nodeConfig = findNode(cluster, nodeName);

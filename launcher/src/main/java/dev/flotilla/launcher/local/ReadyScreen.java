@@ -57,6 +57,7 @@ final class ReadyScreen {
             .formatted(headline, terminal.bold(balancerUrl()), file.balancer().pid(), directory));
     terminal.line();
     terminal.line("Dashboard: " + balancerUrl() + "/");
+    // The path of the file with the access token of the user root.
     file.rootToken().ifPresent(token -> terminal.line("  its token: cat " + token));
     String etcd = file.balancer().etcd();
     String etcdText = etcd == null ? file.balancer().etcdProblem() : etcdExample(etcd);

@@ -204,6 +204,7 @@ public final class StartCommand implements Callable<Integer> {
     String script = StartScript.require(dependencies.script(), "flotilla start");
     Preflight.requireFreePorts(layout, up.overrides());
     if (up.fresh) {
+      // Reject an unusable --restore backup before any data is deleted.
       var _ = up.checkRestore(directory);
       // Delete the data here: the new process would delete its own output file.
       try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
@@ -220,11 +221,13 @@ public final class StartCommand implements Callable<Integer> {
     ProcessFile file = awaitReady(process, startMillis, directory.path(), log);
     repeatWarnings(log);
     if (file.certificates() != null) {
+      // Wait for the launcher to write the root user's access token, and warn on a timeout.
       RootToken.await(
               ClusterYaml.read(directory.configFile(), up.overrides()), dependencies.poller())
           .ifPresent(terminal::printErr);
     } else if (up.isExposed()) {
-      // flotilla up prints this warning only to its output file.
+      // Other hosts can connect without authentication. flotilla up prints this warning only to its
+      // output file.
       terminal.printErr(UpCommand.INSECURE_WARNING);
     }
     return file;

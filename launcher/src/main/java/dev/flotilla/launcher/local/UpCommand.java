@@ -156,6 +156,7 @@ public final class UpCommand implements Callable<Integer> {
       warnAboutLostData(current);
     }
     ProcessFile.PortProblems problems = new ProcessFile.PortProblems(etcdProblem, redis.problem());
+    // Inheritable overrides are the settings that other processes need to reach this cluster.
     try (Supervisor supervisor =
         new Supervisor(directory, config, overrides.inheritable(), terminal, signals, problems)) {
       start(supervisor, config, directory);
@@ -379,6 +380,8 @@ public final class UpCommand implements Callable<Integer> {
    */
   private void finalizeUpgrade(ClusterConfig config, DataDirectory directory, Readiness readiness)
       throws IOException, InterruptedException {
+    // The format versions of the nodes' directories are numbered like feature levels. V0_1 is the
+    // oldest, and an uninitialized directory has 0.
     boolean isNew =
         config.bootstrap()
             && DataDirectory.formats(config).stream()

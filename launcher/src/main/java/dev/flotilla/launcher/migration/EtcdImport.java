@@ -97,6 +97,7 @@ public final class EtcdImport {
         EtcdEndpoint destination = new EtcdEndpoint(target.url(), target.tls(), notes)) {
       destination.useToken(target.token());
       EtcdCopy copy = new EtcdCopy(from, destination, options.prefix(), notes);
+      // Pruning deletes this cluster's keys with the prefix that the source does not have.
       copy.begin(afterRevision == null ? 0 : afterRevision, options.prune());
       EtcdCopy.Pass initial =
           afterRevision == null ? copyAll(copy, textTerminal) : new EtcdCopy.Pass();

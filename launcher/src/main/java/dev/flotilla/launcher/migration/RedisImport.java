@@ -98,6 +98,8 @@ public final class RedisImport {
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
+    // The host shows progress and relays signals. --prune deletes keys that the source lacks, and
+    // --once copies without following later changes.
     TerminalMigrationHost host = new TerminalMigrationHost(terminal, json, signals);
     try (RedisEndpoint seed = redisOptions.endpoint(Objects.requireNonNull(url));
         RedisEndpoint port = destination.endpoint("--to");
@@ -157,6 +159,7 @@ public final class RedisImport {
     Reply limit = port.inDatabase(0).call("CONFIG", "GET", "proto-max-bulk-len");
     int maxValueBytes = Integer.parseInt(RedisReplies.text(RedisReplies.item(limit, 1)));
     port.raiseMaxBulkStringBytes(maxValueBytes);
+    // The last argument says that the destination is Flotilla.
     return new CopyTarget(port, maxValueBytes, CommandContext.DATABASES, true);
   }
 

@@ -122,7 +122,8 @@ public final class RdbRestoreSource implements RestoreSource {
           "RDB files need nodes of release %s or later".formatted(Levels.release(Levels.V0_6)),
           "Start every node with that release, and repeat the command.");
     }
-    // The seed is the generation, the random id of the new cluster's history.
+    // Generates the version ids of the collections' B+tree pages. The seed is the generation, the
+    // random id of the new cluster's history.
     RandomGenerator random = new SplittableRandom(options.generation());
     KvSettings limits = KvSettings.of(initialState.settings());
     RestoredCluster built =

@@ -173,6 +173,7 @@ public final class RecoverCommand implements Callable<Integer> {
                     new RecoveryRequest(
                         group, lostNodes, nodes, acceptEmpty, open, revisionFloor))) {
       plan.describe().forEach(terminal::line);
+      // A plan is "done" if an earlier invocation has already completed the recovery.
       if (dryRun) {
         terminal.line("Nothing was changed.");
       } else if (!plan.isDone()) {

@@ -176,6 +176,7 @@ public final class RestoreCommand implements Callable<Integer> {
         }
       } else {
         Overrides explicitOverrides = Overrides.of(overrides, System.getenv());
+        // Also apply the overrides of a running flotilla up process, if there is one.
         run(options.cluster().config(options.cluster().withRunningOverrides(explicitOverrides)));
       }
       return ExitCode.DONE;
@@ -184,6 +185,7 @@ public final class RestoreCommand implements Callable<Integer> {
     } catch (SeedNodeException e) {
       throw new CommandFailure(ExitCode.NO_QUORUM, e.getMessage() + ".", RETRY_ADVICE, e);
     } catch (IOException | StateStorageException e) {
+      // If the disk is full, the message names the space that the work directory needs.
       throw BackupFailures.ofRebuild(e, "twice the data");
     }
   }
@@ -216,7 +218,7 @@ public final class RestoreCommand implements Callable<Integer> {
         RestoreSource source =
             restoreOptions.open(locations, new ScratchFiles(work.path()), terminal)) {
       // Derive the new cluster's metadata from the cluster file. A backup ("existing data") gets
-      // the value size limit of older releases, unless the file explicitly sets a higher one.
+      // the lower value size limit of older releases, unless the file explicitly sets a higher one.
       ClusterState initialState =
           (source instanceof RdbRestoreSource
                   ? FileLayout.initialState(config)

@@ -296,8 +296,8 @@ public final class UndeleteCommand implements Callable<Integer> {
         OpenArchive archive = targetOptions.open(location);
         ArchiveSource source = ArchiveSource.open(archive.archive(), () -> {}, goal, generation)) {
       if (goal instanceof RestoreGoal.Time(long millis)) {
-        // Also replay the writes between the cut and the --to time, which is taken as the moment
-        // when the lost keys began to be deleted.
+        // The newest cut before the --to time may be seconds older. Also replay the writes in
+        // between, so that keys whose deletion began at that time come back with their last values.
         source.rollForward(millis, scope.sourcePrefix());
       }
       Instant time = Instant.ofEpochMilli(source.wallClockMillis());

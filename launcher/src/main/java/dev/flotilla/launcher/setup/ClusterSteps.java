@@ -72,6 +72,8 @@ record ClusterSteps(
           e.exitCode() == ExitCode.NO_QUORUM ? CHECK_MACHINES_ADVICE : e.advice(),
           e);
     }
+    // The users are stored in the metadata group ("meta"), whose members FileLayout takes from the
+    // cluster file. With false, status polls do not ask the replicas for state hashes.
     try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false);
         MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());

@@ -247,6 +247,7 @@ final class ShellSession {
     try {
       return root.execute(words.toArray(String[]::new));
     } finally {
+      // Clear the message that the command wanted printed on Ctrl-C.
       output.setInterruptNotice("");
       release(root.getCommandSpec());
     }
@@ -276,6 +277,9 @@ final class ShellSession {
     return STANDALONE_COMMANDS.contains(name) ? name : null;
   }
 
+  /**
+   * Converts a parse error, and suggests the shell's equivalent of a line written for redis-cli.
+   */
   private static CommandFailure usageFailure(ParameterException error) {
     CommandSpec command = error.getCommandLine().getCommandSpec();
     List<String> unmatched =

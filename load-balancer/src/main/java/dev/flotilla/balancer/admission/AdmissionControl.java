@@ -42,7 +42,10 @@ public final class AdmissionControl {
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
   final KvService service;
+
+  /** Reads values, and reserves memory before fetching a large one. */
   final ValueReader valueReader;
+
   final RequestBudget requests;
   final MemoryBudget memory;
 
@@ -65,7 +68,12 @@ public final class AdmissionControl {
    */
   final MemoryBudget growthLock = new MemoryBudget(1, 1);
 
+  /**
+   * Slows bulk reads of large values while the balancer is busy, so that they cannot use all CPU
+   * time.
+   */
   final BulkReadThrottle bulkThrottle = new BulkReadThrottle(System::nanoTime);
+
   private final OperationRecorder recorder = new OperationRecorder();
   private final AdmissionLimits limits;
   private final AccessControl access;

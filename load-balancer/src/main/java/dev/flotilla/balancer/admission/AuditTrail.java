@@ -92,7 +92,10 @@ public final class AuditTrail implements AutoCloseable {
   private final DeletionLogLimiter deletions;
 
   private final Thread writer = Thread.ofVirtual().name("audit").unstarted(this::writeAll);
+
+  /** Catches failed writes, and reports them in the process's log and metrics. */
   private final PeriodicTask writeTask = Tasks.PROCESS.named("audit-log");
+
   private volatile boolean failing;
 
   public AuditTrail(Options options, Sink sink, MeterRegistry registry) {

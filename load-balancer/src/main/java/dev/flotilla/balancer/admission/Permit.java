@@ -81,6 +81,8 @@ public final class Permit implements AutoCloseable {
    */
   public boolean countAs(RequestKind kind) {
     if (kind == RequestKind.OPERATION) {
+      // Batches that read large values are throttled while ordinary requests keep the balancer
+      // busy.
       admission.bulkThrottle.countRequest();
     }
     if (!admission.requests.tryReserve(caller.usage, kind)) {
@@ -121,7 +123,8 @@ public final class Permit implements AutoCloseable {
   // ---- memory ----
 
   /**
-   * Counts bytes of the request as they arrive.
+   * Counts bytes of the request as they arrive. A request of up to {@code SMALL_BYTES} reserves no
+   * memory.
    *
    * @return false when there is no memory for them
    */

@@ -145,6 +145,7 @@ public final class TrackedOperation implements OperationRecord {
    * operation's latency timer.
    */
   public CallOptions withTimer(CallOptions options) {
+    // The identity is the caller's id for deduplicating retries.
     return new CallOptions(options.timeoutNanos(), options.identity(), timer);
   }
 

@@ -165,6 +165,7 @@ final class BatchApi {
       return answer;
     }
     try {
+      // Sleeps if necessary, to limit the rate at which batches read large values.
       batch.throttleBulk(found.valueBytes());
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -64,6 +64,7 @@ final class FormApi {
   private CompletableFuture<WebResponse> request(WebRequest request) {
     KvRequest operation = parse(request.body());
     if (operation.isWrite()) {
+      // Rejects If-Match and If-None-Match, which this API cannot honour.
       request.requireUnconditional();
     }
     return (operation instanceof KvRequest.Read get

@@ -149,7 +149,7 @@ final class KvApi {
 
   /**
    * Builds the response to a write. The body is a counter's new sum, or the value if the caller
-   * requested it.
+   * requested it. The {@code meta} headers identify the group that served the request.
    */
   private WebResponse writeResponse(KvRequest.Write operation, KvAnswer answer) {
     int status = KvCalls.status(operation, answer);

@@ -83,7 +83,10 @@ final class ListApi {
         KvRequest.Scan.MAX_PAGE_BYTES, limit * calls.admission().limits().maxKeyBytes());
   }
 
-  /** Waits until memory for the largest possible page is reserved. */
+  /**
+   * Waits until the request's permit (from admission control) has reserved memory for the largest
+   * possible page. Small pages need no reservation.
+   */
   private void reserve(Permit permit, int bytes) {
     long timeoutNanos = calls.admission().limits().maxTimeout().toNanos();
     if (bytes > AdmissionControl.SMALL_BYTES
@@ -117,6 +120,8 @@ final class ListApi {
       if (key.isCollection()) {
         json.raw(",\"type\":").string(ValueTypes.name(key.type()));
       }
+      // Unlike "size", "bytes" covers a whole Redis collection, including its name and separately
+      // stored pages.
       if (key.collectionBytes() > 0) {
         json.raw(",\"bytes\":").number(key.collectionBytes());
       }

@@ -54,6 +54,7 @@ final class PrefixDeleteApi {
     KeyInterval range = prefix.intersect(new KeyInterval(ListApi.cursor(query), null));
     Optional<Integer> limit = query.text("limit").map(ListApi::limit);
     CallOptions options = CallHeaders.parse(request);
+    // The identity is the client id and sequence number that deduplicate retries of one write.
     if (options.identity() != null
         || request.header("If-Match") != null
         || request.header("If-None-Match") != null) {
@@ -61,6 +62,7 @@ final class PrefixDeleteApi {
           "a delete by prefix is many writes, so it takes neither a condition nor "
               + CallHeaders.CLIENT_ID);
     }
+    // Validates the range without scanning it.
     calls.check(new KvRequest.Scan(range, 1, false));
     // A returned cursor reveals part of a remaining key, so a limit also requires read permission.
     // Both calls authorize the deletion. Only beginDelete also writes it to the audit log, which

@@ -77,8 +77,8 @@ final class TxnApi {
   }
 
   /**
-   * Builds the response. Large values are streamed, because JSON escaping can make them six times
-   * as large.
+   * Builds the response, whose {@code meta} headers identify the group that served it. Large values
+   * are streamed, because JSON escaping can make them six times as large.
    */
   private WebResponse response(KvRequest.Txn txn, KvAnswer.Committed committed) {
     WebResponse response = new WebResponse(200).meta(calls.responseMeta(committed));

@@ -110,6 +110,7 @@ final class WatchApi {
         boolean deleted = event.getType() == Event.EventType.DELETE;
         json.raw(separator).raw(deleted ? "{\"type\":\"delete\"," : "{\"type\":\"put\",");
         json.bytes("key", event.getKv().getKey());
+        // The events have etcd's format, but their version field holds the key's revision.
         json.raw(",\"revision\":").number(event.getKv().getVersion());
         // A nonzero type denotes a Redis collection, whose events carry no value.
         if (event.getValueType() != 0) {

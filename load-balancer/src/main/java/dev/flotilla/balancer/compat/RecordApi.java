@@ -65,6 +65,7 @@ public final class RecordApi {
   }
 
   private WebResponse write(WebRequest request) {
+    // Rejects If-Match and If-None-Match, which this API cannot honour.
     request.requireUnconditional();
     Map<String, String> fields = JsonBody.strings(request.body(), Set.of("data"), Set.of("source"));
     byte[] value =

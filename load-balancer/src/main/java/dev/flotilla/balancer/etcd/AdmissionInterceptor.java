@@ -130,6 +130,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
       throw Status.UNAUTHENTICATED.withDescription(advice).asRuntimeException();
     }
     Privilege needed = MethodPrivileges.of(method);
+    // The balancer cannot authorize calls until it has read the users and roles from the cluster.
     if (!rules.isLoaded() && needed != Privilege.ANYONE) {
       throw EtcdErrors.noLeader();
     }

@@ -37,7 +37,10 @@ public final class BalancerList implements AutoCloseable {
   private final String prefix;
   private final String clientUrl;
   private final Timer timer;
+
+  /** Reports the failures of registrations and renewals, which the timer schedules. */
   private final PeriodicTask registrationTask;
+
   private final MetaFollower follower;
   private volatile List<String> clientUrls = List.of();
 

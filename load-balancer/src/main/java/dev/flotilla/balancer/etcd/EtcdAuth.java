@@ -298,7 +298,10 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
             .thenApply(_ -> response));
   }
 
-  /** Translates errors, and adds the header, which every response of this service has. */
+  /**
+   * Translates errors, and adds the header with the store's current revision, which every response
+   * of this service has.
+   */
   private <A extends Message> CompletableFuture<A> toResponse(
       EtcdCall call, CompletableFuture<A> response) {
     return response

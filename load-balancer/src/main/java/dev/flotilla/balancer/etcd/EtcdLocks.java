@@ -31,7 +31,9 @@ import java.util.concurrent.CompletableFuture;
 final class EtcdLocks {
   private static final String NOT_LEADER = "election: not leader";
 
+  /** The state that all waiting calls share. A lock's queue is the set of its contenders' keys. */
   private final LockQueues queues;
+
   private final EtcdStore store;
 
   EtcdLocks(LockQueues queues) {
@@ -51,6 +53,10 @@ final class EtcdLocks {
         (request, client) -> new LeaderObserver(queues.calls, request.getName(), client));
   }
 
+  /**
+   * Converts failures to the gRPC status that etcd's Lock and Election services use, which is
+   * normally UNKNOWN.
+   */
   private static <Q, A> UnaryHandler<Q, A> withLockErrors(UnaryHandler<Q, A> handler) {
     return (request, call) ->
         handler

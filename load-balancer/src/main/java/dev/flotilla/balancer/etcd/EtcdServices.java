@@ -52,6 +52,7 @@ public final class EtcdServices implements AutoCloseable {
    *     which the member list advertises
    * @param host the surrounding Flotilla cluster
    * @param access the users and roles, which clients can change through the Auth service
+   * @param environment the clock, timer and source of randomness
    * @param loop an event loop, which must run its tasks sequentially
    * @param network the network that the server of these services uses
    */
@@ -92,6 +93,8 @@ public final class EtcdServices implements AutoCloseable {
 
   private WatchStream watch(StreamObserver<WatchResponse> client, Network network) {
     Attributes connection = CallAttributes.current();
+    // Accounts for the responses that the client has not read. If memory runs short, a stalled
+    // client is disconnected.
     ReplyBudget.Account replyMemory = network.replies().open(() -> network.disconnect(connection));
     return new WatchStream(openCalls, EtcdCall.current(), client, replyMemory);
   }

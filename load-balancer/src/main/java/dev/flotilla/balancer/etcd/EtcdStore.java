@@ -74,8 +74,8 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   }
 
   /**
-   * Checks that the client may execute the command, without writing anything. The future fails if
-   * permission is denied.
+   * Checks that the client may execute the command and use its leases, without writing anything.
+   * Revoking a lease also checks who owns it. The future fails if permission is denied.
    */
   CompletableFuture<?> authorise(Command command, EtcdCall call) {
     KvAnswer.Failed refused = call.permit().authorize(new MvccRequest.Execute(group, command));

@@ -64,6 +64,7 @@ public final class KeyspaceBrowser {
   private final EtcdCall call;
 
   public KeyspaceBrowser(MvccService service, int group, Permit permit) {
+    // The listings report no etcd cluster id or client URL, so both are left empty.
     this.store = new EtcdStore(service, group, EtcdIdentity.of("", group, ""));
     // The call has no deadline, and fails instead of waiting while there is no leader.
     this.call = new EtcdCall(permit, null, true);
@@ -171,6 +172,7 @@ public final class KeyspaceBrowser {
   private Optional<LeaseEntry> readLease(long id) {
     Query query =
         Query.newBuilder().setLease(GetLease.newBuilder().setId(id).setKeys(true)).build();
+    // This overload checks no permissions, so the keys are filtered below.
     LeaseInfo info = await(store.read(query, call.options())).result().getLease();
     List<ByteString> readable =
         info.getKeysList().stream().filter(call.permit().permissions()::mayRead).toList();

@@ -47,7 +47,8 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
    * @param revision the revision at which to read, or 0 for the current one
    */
   private void readLeader(long revision) {
-    // Reads the store's current revision first, so that the range read is at least as recent.
+    // Reads the store's state (its current and compacted revisions), from which an idle feed
+    // starts. This comes first, so that the range read is at least as recent.
     store
         .state(call.options())
         .thenCompose(storeState ->
@@ -136,6 +137,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
           loop.after(LockQueues.RETRY_NANOS, () -> readLeader(revision));
         }
       }
+      // ofLock() maps the error to UNKNOWN, as etcd's Lock and Election services do.
       default -> fail(EtcdErrors.ofLock(error.asRuntimeException(), call).getStatus());
     }
   }

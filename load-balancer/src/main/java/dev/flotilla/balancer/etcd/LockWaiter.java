@@ -42,7 +42,9 @@ final class LockWaiter<A> extends OpenCall<A> {
   /** Time to live of the lease created for a call without one. It is never renewed. */
   private static final int LEASE_SECONDS = 60;
 
+  /** The state that the balancer's lock calls share. */
   private final LockQueues queues;
+
   private final ByteString name;
   private final ByteString value;
   private final String expiredMessage;
@@ -180,6 +182,7 @@ final class LockWaiter<A> extends OpenCall<A> {
     } else if (queued && error.getCode() == Status.Code.NOT_FOUND) {
       fail(Status.UNKNOWN.withDescription(expiredMessage));
     } else {
+      // etcd's Lock and Election services report most failures with the code UNKNOWN.
       fail(EtcdErrors.ofLock(error.asRuntimeException(), call).getStatus());
     }
   }

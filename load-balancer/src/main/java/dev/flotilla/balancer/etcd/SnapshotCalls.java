@@ -47,7 +47,10 @@ final class SnapshotCalls implements AutoCloseable {
   private static final int MEMORY_BYTES = 1 << 20;
 
   private final EtcdStore store;
+
+  /** The Flotilla cluster that hosts the etcd store. */
   private final HostCluster host;
+
   private final String cluster;
   private final Semaphore transferPermits = new Semaphore(MAX_CALLS);
   private final Set<Transfer> running = ConcurrentHashMap.newKeySet();

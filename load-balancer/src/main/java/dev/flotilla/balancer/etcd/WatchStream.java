@@ -212,6 +212,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
+  /**
+   * Returns whether the client still has to log in. {@code USER} is the privilege of any
+   * authenticated user.
+   */
   private boolean isAnonymous() {
     return call.permit().caller().principal() == null
         && !call.permit().permissions().includes(Privilege.USER);

@@ -80,6 +80,7 @@ public final class ExchangeApi {
     return stream(out -> run(request.permit(), body.calls, arrivedNanos, out));
   }
 
+  /** Returns a streaming response that tells reverse proxies not to buffer it. */
   private static WebResponse stream(WebResponse.Stream answers) {
     return ExchangeWatches.unbuffered().stream(CallFormat.CONTENT_TYPE, answers);
   }

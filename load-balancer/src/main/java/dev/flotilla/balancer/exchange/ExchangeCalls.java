@@ -112,7 +112,8 @@ record ExchangeCalls(
    * deletes.
    */
   private static CompletableFuture<Answer.Builder> beginDeletion(KeyInterval keys, Permit permit) {
-    // A caller who may not read the keys is rejected later, by the deletion's first scan.
+    // The deletion reveals the keys (the argument true), so it also needs read permission. A caller
+    // without that permission is rejected later, by the deletion's first scan.
     KvAnswer.Failed refused =
         permit.permissions().mayRead(keys) ? permit.beginDelete(keys, true) : null;
     return refused == null
@@ -184,6 +185,8 @@ record ExchangeCalls(
       throw new IllegalArgumentException("a command needs a client id");
     }
     String user = user(permit);
+    // The client has the responses to all sequence numbers below ackedBelow, and will not retry
+    // them.
     return new CallOptions(
         options.timeoutNanos(),
         user.isEmpty()

@@ -45,6 +45,7 @@ import org.jspecify.annotations.Nullable;
  */
 record ExchangeKeyspaces(KvService kvService, MvccService service) {
 
+  /** Executes a command, after checking that the caller may use the leases that it names. */
   CompletableFuture<Answer.Builder> execute(
       KeyspaceCommand call, Permit permit, CallOptions options) {
     int group = requireKeyspace(call.getGroup());
@@ -140,6 +141,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
   private CompletableFuture<Answer.Builder> range(
       int group, Query sent, Permit permit, CallOptions options) {
     int pageBytes = sent.getPageBytes();
+    // A response of up to SMALL_BYTES needs no memory reservation.
     boolean large =
         !sent.getRange().getRangeEnd().isEmpty()
             && (pageBytes <= 0 || pageBytes > AdmissionControl.SMALL_BYTES);

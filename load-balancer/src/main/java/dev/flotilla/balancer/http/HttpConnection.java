@@ -208,6 +208,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       String query = queryStart < 0 ? null : uri.substring(queryStart + 1);
       route = port.routes.find(next.method().name(), path);
       port.hostAndOriginCheck.check(next);
+      // Without token authentication, a TLS port requires a client certificate.
       CertificateCheck.check(channel, path, port.admission.access().rules().isAuthDisabled());
       if (next.headers().contains(HttpHeaderNames.EXPECT)
           && !HttpUtil.is100ContinueExpected(next)) {
@@ -416,6 +417,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       refuse(problem);
     } else {
       log.error("a request failed unexpectedly", cause);
+      // NONE: the response headers name no Raft group, term or revision.
       refuse(HttpProblem.internal(ResponseMeta.NONE, "an unexpected error happened"));
     }
   }

@@ -56,7 +56,9 @@ public final class HttpConnections implements AutoCloseable {
   /** The executor for blocking handlers. */
   final ExecutorService blockingExecutor;
 
+  /** The IP addresses of trusted reverse proxies, which are exempt from the per-address limit. */
   private final Set<String> proxies;
+
   private final Map<Integer, Counter> refusals = new HashMap<>();
   private volatile boolean closing;
   private final ChannelGroup connections = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -99,6 +101,7 @@ public final class HttpConnections implements AutoCloseable {
               .register(registry));
     }
 
+    // Periodically close the connections whose TLS certificates have expired or been revoked.
     Optional.ofNullable(options.credentials())
         .ifPresent(credentials ->
             credentials.addCheckListener(() -> connections.forEach(credentials::closeIfInvalid)));

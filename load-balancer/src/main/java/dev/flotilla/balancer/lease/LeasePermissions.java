@@ -44,7 +44,9 @@ public final class LeasePermissions {
     RuntimeException tooManyLeases();
   }
 
+  /** The request's permit from admission control, with the caller's identity and permissions. */
   private final Permit permit;
+
   private final Protocol protocol;
 
   public LeasePermissions(Permit permit, Protocol protocol) {
@@ -119,6 +121,7 @@ public final class LeasePermissions {
   private CompletableFuture<Boolean> isOwnedByCaller(long lease, ByteString afterKey) {
     return read(lease, afterKey)
         .thenCompose(page -> {
+          // A granted TTL of 0 means that the lease does not exist.
           if (page.getGrantedSeconds() == 0 || !page.getOwner().isEmpty()) {
             return CompletableFuture.completedFuture(
                 page.getGrantedSeconds() > 0 && isCaller(page.getOwner()));

@@ -126,7 +126,10 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     slowLog.onOperationEnd(operation);
   }
 
-  /** Records a Redis command that was refused because it exceeded a limit. */
+  /**
+   * Records a Redis command that was refused because it exceeded a limit, such as on memory or
+   * value size.
+   */
   public void limitExceeded(String limit, String command, ByteString key, String error) {
     limitRefusals.add(
         LimitRefusal.newBuilder()
@@ -154,7 +157,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return slowLogSettings;
   }
 
-  /** Whether another balancer has reported its load lately. */
+  /** Returns whether another balancer is known, even one that has stopped reporting ("missing"). */
   public boolean hasOtherBalancers() {
     return aggregators
         .latest()
@@ -209,6 +212,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   }
 
   private void collectAndReport() {
+    // The slow log accepts only a limited number of entries per second.
     slowLog.resetRateLimit();
     LoadSummary latest =
         counter

@@ -127,6 +127,7 @@ final class SlowLog implements OperationListener {
             .setConnectionName(truncate(operation.connectionName()))
             .setOutcome(operation.outcome().text())
             .setError(operation.error())
+            // The retries within the balancer, and the group that the operation last waited for.
             .setRestarts(spent.restarts())
             .setGroup(spent.group());
     String user = operation.user();
@@ -134,6 +135,7 @@ final class SlowLog implements OperationListener {
       entry.setUser(truncate(user));
     }
     for (int i = 0; i < Math.min(operation.keyCount(), MAX_KEYS); i++) {
+      // The prefix turns the key that the client sent into the stored key.
       entry.addKeys(LoadTable.truncateName(operation.keyPrefix().concat(operation.key(i))));
     }
     // "Part" is the wire name for a latency phase.

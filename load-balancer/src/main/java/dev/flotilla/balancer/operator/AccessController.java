@@ -156,6 +156,10 @@ public final class AccessController {
     return role.build();
   }
 
+  /**
+   * Returns a grant on all keys with the prefix. As in etcd, the empty prefix is encoded with a
+   * single zero byte ({@code UNBOUNDED}) as its first key.
+   */
   private static KeyGrant.Builder grant(String prefix) {
     ByteString start = ByteString.copyFromUtf8(prefix);
     return KeyGrant.newBuilder()

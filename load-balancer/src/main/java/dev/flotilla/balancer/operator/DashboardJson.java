@@ -39,6 +39,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
             .put("clusterId", service.layout().clusterId())
             .put("version", operator.version())
             .put("ringEpoch", service.slots().epoch())
+            // localNodes() is the handle for injecting faults into the nodes.
             .put("chaos", operator.localNodes() != null)
             .put("grafana", operator.grafana())
             .put("insecure", operator.insecure());
@@ -55,6 +56,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.set("balancers", JsonBody.of(snapshot.cluster().balancers()));
     json.set("hotSlots", JsonBody.of(HotSlot.listFrom(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
+    // The sources list the balancers that reported their load, and those that did not.
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));
     // Refusals are records of Redis commands that exceeded a limit. They contain key names, so they
     // are redacted per reader and are not in the status snapshot, which all readers share.
@@ -204,7 +206,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
   /**
    * Returns the rates and latencies of client operations at all balancers, counted before they are
    * batched into requests to the groups. The field "direct" is the request rate of clients that
-   * bypass the balancers.
+   * bypass the balancers, and "slow" is the rate of operations that took over a second.
    */
   private static ObjectNode load(Traffic traffic) {
     ObjectNode json = operations(traffic.clientLoad().total());

@@ -31,7 +31,7 @@ import tools.jackson.databind.node.ObjectNode;
 
 /**
  * Serves the administrative endpoints for the health check, leadership transfer and fault
- * injection.
+ * injection. {@link Changes} holds the checks for requests that change the cluster.
  */
 @RestController
 public final class OperationsController {

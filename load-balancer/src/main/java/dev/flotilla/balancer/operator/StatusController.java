@@ -46,7 +46,8 @@ public final class StatusController {
   /**
    * Queries the nodes, and returns the cluster's status, including each group's leader, term and
    * members. The field "ringEpoch" is the version of the slot assignment, "locks" counts the keys
-   * that transactions have locked, and a backup target is a storage location.
+   * that transactions have locked, and "restorableAgeMillis" is the age of the newest restore
+   * point. A backup target is a storage location.
    */
   @GetMapping("/api/status")
   ObjectNode status(WebRequest request) {
@@ -81,6 +82,7 @@ public final class StatusController {
     json.set("findings", DashboardJson.findings(cluster.withRefusals(refusals).diagnosis()));
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {
+      // Repeat the group's leader, size and members at the top level.
       SingleGroupStatus.addTo(json, group(sharded.getFirst()));
     }
     return json;

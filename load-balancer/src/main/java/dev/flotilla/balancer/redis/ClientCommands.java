@@ -182,6 +182,8 @@ final class ClientCommands {
 
   private Reply setNoTouch(RedisClient client, List<ByteString> args) {
     boolean on = isOn(args.get(2));
+    // A storage quota on a key prefix may evict keys by use, and no read can be exempted from
+    // counting.
     if (on && clients.host().quotas().evictsAnyUnder(RedisKeys.ROOT)) {
       throw new CommandError("ERR a quota evicts keys here, and counts every read as a use");
     }
@@ -356,6 +358,7 @@ final class ClientCommands {
   }
 
   private CompletableFuture<Integer> kill(RedisClient caller, Predicate<RedisClient> selector) {
+    // The permit identifies the caller, and gives access to the audit log.
     Permit permit = caller.identity.permit();
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");

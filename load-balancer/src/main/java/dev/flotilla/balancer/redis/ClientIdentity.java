@@ -177,8 +177,9 @@ final class ClientIdentity {
   }
 
   /**
-   * Returns a test of whether this user may see the size of a key range. Any thread may use the
-   * result.
+   * Returns a test of whether this user may see the size of a key range: any range with OBSERVE
+   * (the privilege to read status and metrics), and otherwise the readable ones. Any thread may use
+   * the result.
    */
   Predicate<KeyInterval> sizeVisibilityFilter() {
     return hasPrivilege(Privilege.OBSERVE) ? _ -> true : keyPermissions()::mayRead;

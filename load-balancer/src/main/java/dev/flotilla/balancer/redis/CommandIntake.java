@@ -252,9 +252,10 @@ final class CommandIntake {
   }
 
   /**
-   * Returns whether a write must wait until the cluster's value size limit is known. At startup all
-   * writes wait, because a short script can create a large value. Later only large writes wait, so
-   * that clients keep working while the metadata group is unavailable.
+   * Returns whether a write must wait until the cluster's value size limit has been read from the
+   * metadata group. At startup all writes wait, because a short script can create a large value.
+   * Later only writes above a conservative guess of the limit wait, so that clients keep working
+   * while that group is unavailable.
    */
   private boolean awaitsValueLimit(CommandSpec command, List<ByteString> args) {
     AdmissionControl admission = clients.host().admission();

@@ -79,6 +79,7 @@ final class CommandMonitors {
           "NOPERM this user has no permissions to run the 'monitor' command; it needs the level"
               + " observe and the right to read redis/");
     }
+    // If auditing is mandatory, an administrative action that cannot be logged is refused.
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }

@@ -48,8 +48,8 @@ final class CommandService {
     SlowLogCommands slowLog = new SlowLogCommands(host.load());
     slowLog.register(local);
     monitors.register(local);
-    // With the legacy INFO setting, INFO reports memory as release 0.5 did, instead of deriving it
-    // from the storage quotas.
+    // INFO reports a storage quota's usage as memory. With the legacy INFO setting, it always
+    // reports the heap, as release 0.5 did.
     MemoryInfo memory =
         new MemoryInfo(clients.hasLegacyInfo() ? List::of : host.quotas()::statuses);
     new ServerSettings(host, clients, slowLog, this::engine, memory, port).register(local);

@@ -33,6 +33,11 @@ import org.jspecify.annotations.Nullable;
  */
 final class ConnectionCommands {
   private static final Reply PONG = Reply.status("PONG");
+
+  /**
+   * Redis's own flags, and {@code CHANGES_CONNECTION}: the command changes the meaning of the
+   * connection's later commands.
+   */
   private static final CommandFlag[] HANDSHAKE_FLAGS = {
     NOSCRIPT, LOADING, STALE, FAST, NO_AUTH, CHANGES_CONNECTION
   };
@@ -172,6 +177,7 @@ final class ConnectionCommands {
 
   private static CompletableFuture<Reply> logIn(RedisClient client, Login login) {
     ClientIdentity identity = client.identity;
+    // If the password is a JWT with an unknown signing key, refresh the issuer's keys first.
     CompletableFuture<Void> jwtKeys = identity.awaitJwtKeys(login.password);
     return jwtKeys == null
         ? CompletableFuture.completedFuture(identity.logIn(login.user, login.password))
@@ -209,6 +215,7 @@ final class ConnectionCommands {
   }
 
   private static Reply completeHello(RedisClient client, RespVersion version, String name) {
+    // The client must have logged in, unless its port serves anonymous clients.
     if (!client.identity.mayUsePort()) {
       return client.identity.lacksToken()
           ? Reply.error(

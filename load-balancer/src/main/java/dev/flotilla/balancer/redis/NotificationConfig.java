@@ -45,6 +45,7 @@ final class NotificationConfig {
     if (!isSupported) {
       return CompletableFuture.completedFuture(host.featureLevelError(Levels.V0_5));
     }
+    // The permit, from admission control, supplies the caller and the audit log.
     Permit permit = client.identity.permit();
     if (!mayChange) {
       // Audit the attempt as a denied write of the key that stores the setting.
@@ -57,6 +58,7 @@ final class NotificationConfig {
     permit
         .audit()
         .logAdminAction(permit.caller(), "redis config set", NAME + " " + requested.text());
+    // The engine loop is the event loop that owns the state shared by all Redis sessions.
     return CompletableFuture.completedFuture(requested)
         .thenComposeAsync(setting::change, clients.engineLoop())
         .thenApply(answer ->

@@ -27,7 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * The registry of a balancer's Redis connections across all ports and event loops, with their
  * shared limits and metrics. The first event loop is the engine loop, which also executes data
- * commands. Thread-safe.
+ * commands. A {@link CacheLoop} is an event loop with its read cache, and the {@link RedisHost}
+ * provides the balancer's services. Thread-safe.
  */
 final class RedisClients {
   private static final Logger log = LoggerFactory.getLogger(RedisClients.class);
@@ -112,7 +113,10 @@ final class RedisClients {
         : RedisRelease.atLevel(host.router().layout().level());
   }
 
-  /** Returns whether INFO is configured to report memory and keys as Flotilla 0.5 did. */
+  /**
+   * Returns whether INFO is configured to behave as in Flotilla 0.5: it announces Redis 7.2, counts
+   * all keys as {@code db0}, and ignores storage quotas.
+   */
   boolean hasLegacyInfo() {
     return options.legacyInfo();
   }

@@ -98,7 +98,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private Input input = Input.NOT_STARTED;
   private Wait wait = Wait.NONE;
 
-  /** The reason why the server is closing the connection, or null. */
   private @Nullable CloseReason closeReason;
 
   private boolean isScheduled;
@@ -499,6 +498,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       close(isBlocked() ? CloseReason.LOGIN_ENDED : CloseReason.NO_LOGIN);
       return;
     }
+    // Shows connections that wait for this one's memory whether it is still active.
     memory.reportProgress();
     if (intake.waitsForLoan(now)) {
       writer.extendDeadline(now); // the client may be stuck writing while we wait for memory

@@ -65,6 +65,7 @@ public record RedisHost(
 
   /**
    * Returns the error for a command whose feature level has not been reached, or is not known yet.
+   * The Redis port as a whole needs the level of release 0.4, and some commands a later one.
    */
   Reply featureLevelError(int level) {
     return !router.knowsLevel()

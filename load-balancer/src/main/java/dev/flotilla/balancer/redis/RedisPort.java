@@ -110,6 +110,8 @@ public final class RedisPort implements AutoCloseable {
     this.clients =
         new RedisClients(
             options, host, loops, new RedisMetrics(registry, host.quotas(), host.load()));
+    // All ports share the settings of the main port, or of the stale-read port if there is no main
+    // port.
     Credentials credentials = options.sharedPortOptions().credentials();
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
     try {

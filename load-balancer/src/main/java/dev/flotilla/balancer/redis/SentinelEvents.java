@@ -134,6 +134,7 @@ final class SentinelEvents {
     var _ =
         clients.forEach(connection -> {
           RedisClient client = connection.client();
+          // A client may use the port if it has logged in, or if anonymous clients are allowed.
           if (client.port == PortKind.SENTINEL && client.identity.mayUsePort()) {
             messages.apply(client.sentinelSubscriptions()).forEach(connection::push);
           }

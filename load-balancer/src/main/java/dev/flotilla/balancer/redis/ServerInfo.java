@@ -117,6 +117,7 @@ final class ServerInfo {
     this.port = port;
     byte[] id = new byte[20];
     host.environment().random().nextBytes(id);
+    // Use the run id from the cluster's registry of balancers (the membership), if there is one.
     this.runId =
         host.membership() == null
             ? HexFormat.of().formatHex(id)

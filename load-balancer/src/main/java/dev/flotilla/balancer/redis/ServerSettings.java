@@ -170,6 +170,10 @@ final class ServerSettings {
     return Reply.map(items);
   }
 
+  /**
+   * Returns {@code maxmemory}: the limit of the storage quota that covers the database, or 0 if
+   * there is none that the user may see.
+   */
   private String maxMemory(RedisClient client) {
     return Long.toString(
         memory.maxMemory(client.session.database(), client.identity.sizeVisibilityFilter()));
@@ -255,6 +259,7 @@ final class ServerSettings {
 
   private Reply waitReply(List<ByteString> args) {
     var _ = Arguments.integer(args.get(1));
+    // The timeout is only validated, with the parser of the blocking pop commands.
     var _ = Pops.parseTimeoutMillis(args.get(2));
     return guaranteedFollowers();
   }
@@ -272,6 +277,7 @@ final class ServerSettings {
    */
   private Reply guaranteedFollowers() {
     return Reply.integer(
+        // The router, which sends requests to the groups' leaders, knows their members.
         host.router().groups().stream()
             .filter(group -> group.kind() == GroupKind.KV)
             .mapToLong(

@@ -144,6 +144,7 @@ final class TrackingCommands {
     this.clients = clients;
   }
 
+  /** Registers the subcommands as local commands, which run on the connection's own event loop. */
   void register(LocalCommands local) {
     local.table().group(CommandGroup.CONNECTION);
     local.addAsync(
@@ -249,6 +250,7 @@ final class TrackingCommands {
 
   private static boolean isRedirectBroken(RedisClient client) {
     Tracker.Redirect to = client.session.tracking().redirect();
+    // The inbox belongs to the connection that receives the invalidations.
     return to != null && to.inbox().isClosed();
   }
 

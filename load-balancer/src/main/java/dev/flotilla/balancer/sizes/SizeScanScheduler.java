@@ -21,10 +21,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules a balancer's key size scans round-robin as background work. Only one round (a set of
- * concurrent requests, called steps, to different groups) runs at a time, and rounds are throttled
- * while clients keep a group busy. Any number of scans therefore puts no more load on the nodes
- * than a single scan. Thread-safe.
+ * Schedules a balancer's size scans, which total the sizes of stored keys, round-robin as
+ * background work. Only one round (a set of concurrent requests, called steps, to different groups)
+ * runs at a time, and rounds are throttled while clients keep a group busy. Any number of scans
+ * therefore puts no more load on the nodes than a single scan. Thread-safe.
  */
 final class SizeScanScheduler {
   interface Observer {

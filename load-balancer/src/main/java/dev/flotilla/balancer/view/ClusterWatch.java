@@ -50,7 +50,10 @@ public final class ClusterWatch implements AutoCloseable {
   private final KvService service;
   private final ClusterMonitor monitor;
   private final Timer timer;
+
+  /** Wraps each poll to report its failure. The timer does the scheduling. */
   private final PeriodicTask polls;
+
   private final LongSupplier wallMillis;
   private final Supplier<Traffic> traffic;
   private final Consumer<ClusterEvent> audit;

@@ -74,7 +74,11 @@ public final class QuotaWatch implements AutoCloseable {
     return statuses;
   }
 
-  /** Returns the bytes that each quota can still accept as of the last poll, keyed by prefix. */
+  /**
+   * Returns the bytes that each quota can still accept as of the last poll, keyed by prefix. The
+   * effective limit is the configured one, plus any bytes granted when an upgrade changed how sizes
+   * are counted.
+   */
   public Map<ByteString, Long> remainingBytes() {
     Map<ByteString, Long> remainingBytes = new LinkedHashMap<>();
     statuses.forEach(quota ->

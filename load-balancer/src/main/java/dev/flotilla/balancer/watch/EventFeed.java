@@ -70,6 +70,8 @@ public final class EventFeed {
   private final Set<Runnable> listeners = new LinkedHashSet<>();
 
   private final Set<Watcher> watchers = new LinkedHashSet<>();
+
+  /** Catches and reports the failures of the feed's work. */
   private final PeriodicTask feedTask;
 
   private int prevValueWatchers;
@@ -95,7 +97,9 @@ public final class EventFeed {
   /** The key range of the current read. */
   private KeyInterval readScope = EVERYTHING;
 
+  /** The newest events, from which a watcher that is slightly behind catches up without a read. */
   private final RecentEvents recent = new RecentEvents();
+
   private long term;
 
   /** Creates the feed of a group that stores etcd's keys. */
@@ -105,9 +109,8 @@ public final class EventFeed {
 
   /**
    * Creates the feed of a group that stores keys sharded by slot. A node may lead many such groups,
-   * and limits its concurrent queries with large responses, which key scans need. The feed
-   * therefore waits for events with a long poll whose response is small, and fetches them
-   * separately.
+   * and allows few concurrent queries with large responses. So as not to starve key scans, the feed
+   * waits for events with a long poll whose response is small, and fetches them separately.
    */
   static EventFeed ofShard(MvccService service, int group, TaskLoop loop) {
     return new EventFeed(service, group, loop, true);

@@ -101,6 +101,9 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
         .toList();
   }
 
+  /**
+   * Returns whether Spring handles the path. Until it has started, all {@link #routes} bypass it.
+   */
   @Override
   public boolean serves(String path) {
     return !(isRunning() ? directRoutes : routes).has(path);

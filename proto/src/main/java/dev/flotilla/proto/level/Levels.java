@@ -17,8 +17,8 @@ public final class Levels {
   public static final int V0_3 = 4;
 
   /**
-   * Release 0.4: the backups of a restored cluster record which earlier backups it descends from,
-   * and backups never overwrite a stored object.
+   * Release 0.4: transactions may span groups. Also, the backups of a restored cluster record which
+   * earlier backups it descends from, and backups never overwrite a stored object.
    */
   public static final int V0_4 = 5;
 

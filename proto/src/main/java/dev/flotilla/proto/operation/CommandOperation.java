@@ -56,6 +56,7 @@ public enum CommandOperation implements Operation<Command> {
     @Override
     public int level(Command command) {
       Put put = command.getPut();
+      // Release 0.6 added Redis hashes with expiring fields, whose values have this header.
       if (FieldExpiry.of(put.getType(), put.getValue()) != null) {
         return Levels.V0_6;
       }

@@ -34,8 +34,8 @@ public final class TxnLimits {
   public static final int MAX_BYTES = ValueLimits.MAX_BYTES + (512 << 10);
 
   /**
-   * The limit that replaces {@link #MAX_BYTES} below feature level 6 (release 0.5), and for every
-   * step that does not request {@link #MAX_BYTES} with a flag.
+   * The limit before release 0.5 (feature level 6). This limit still applies to a step that does
+   * not opt in to {@link #MAX_BYTES}, so that old log entries replay with their original results.
    */
   public static final int LEGACY_MAX_BYTES = 4 << 20;
 
@@ -79,9 +79,9 @@ public final class TxnLimits {
   public static final int MAX_CLEANUP_BATCH_SIZE = 1_000;
 
   /**
-   * The maximum ballot (the number that orders transactions by age, oldest first). A retry needs a
-   * higher ballot than any aborted attempt, so the limit leaves room to increment one without
-   * overflow.
+   * The maximum ballot (the number that orders transactions by age, oldest first). An abort fences
+   * off all commits up to its ballot, so a retry needs a higher one. The limit leaves room for that
+   * without overflow.
    */
   public static final long MAX_BALLOT = 1L << 62;
 

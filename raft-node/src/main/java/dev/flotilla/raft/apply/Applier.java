@@ -504,7 +504,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     if (handle.notifyLoopOnProgress || (wake.isPresent() && !sameWake)) {
       listener.onEvent(event);
     } else {
-      // The event is not urgent, and waking the parked event loop is expensive.
+      // The event loop has no work that waits for this progress, and waking it is expensive.
       listener.onQuietEvent(event);
     }
   }

@@ -163,6 +163,7 @@ final class ConfigChange {
     return new Membership(joint.voters(), Set.of(), learners, Set.of(), joint.members());
   }
 
+  /** Appends a membership entry. The timestamp is 0 for a change that the leader initiates. */
   private Entry append(Membership next, long timestampMillis) {
     Entry entry =
         replication.append(EntryKind.MEMBERSHIP, timestampMillis, MembershipCodec.encode(next));
@@ -185,7 +186,9 @@ final class ConfigChange {
     }
     boolean leaderRemoved = !effective.isVoter(replica.self);
     if (leaderRemoved || followers.all().size() != effective.all().size() - 1) {
-      heartbeats.send(false); // heartbeats tell removed nodes that their removal is committed
+      // Heartbeats tell removed nodes that their removal is committed. False means that they
+      // announce no pause of heartbeats, as an idle group's would.
+      heartbeats.send(false);
     }
     if (leaderRemoved) {
       stepDown();

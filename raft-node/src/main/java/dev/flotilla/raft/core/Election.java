@@ -44,7 +44,10 @@ final class Election {
   /** The time at which the election timeout expires. Unused on a leader. */
   private long deadlineNanos;
 
-  /** The time of the last message from a leader of the current or an earlier term. */
+  /**
+   * The time of the last message from a leader of the current or an earlier term, or {@code
+   * Progress.NEVER} (a time in the distant past).
+   */
   private long leaderContactNanos;
 
   /**

@@ -102,6 +102,7 @@ final class HeartbeatRounds {
     round++;
     sentNanos[(int) (round % TRACKED_ROUNDS)] = replica.nowNanos;
     for (Progress progress : followers.all()) {
+      // Flow control allows more appends in flight to a follower in another data centre.
       progress.inflights.setRoundTrip(replica.rttNanos.applyAsLong(progress.node));
       replica.out.sendNow(heartbeatTo(progress, quiesce));
     }

@@ -36,6 +36,7 @@ public final class MembershipCodec {
     writeNodes(out, membership.voters());
     writeNodes(out, membership.outgoingVoters());
     writeNodes(out, membership.learners());
+    // Outgoing voters that become learners when the joint configuration ends.
     writeNodes(out, membership.learnersNext());
     writeInt(out, membership.members().size());
     membership.members().values().forEach(member -> writeMember(out, member));

@@ -89,7 +89,8 @@ public sealed interface Message {
   /**
    * Reports a log checksum mismatch. From a follower, the message means that its log and the
    * leader's differ at {@code index}, although the terms there are equal. From a leader, it means
-   * that a quorum shares the leader's log. See {@link LogComparison}.
+   * that a quorum shares the leader's log, so the follower's is corrupt and must be discarded. See
+   * {@link LogComparison}.
    */
   record LogDiffers(int from, int to, long term, long index) implements Message {}
 

@@ -54,7 +54,8 @@ final class Quiescence {
     } else if (input instanceof Input.Receive(Message message, _)
         && message.from() == replica.leader) {
       if (message.isPulse()) {
-        // A pulse (an out-of-band heartbeat) is not ordered with the leader's other messages.
+        // A pulse (an unnumbered heartbeat that only shows that its sender is alive) may overtake
+        // the leader's other messages, so it neither starts nor ends a pause.
         return;
       }
       boolean announced =

@@ -156,7 +156,7 @@ public final class RaftCore {
     stopped = false;
   }
 
-  /** Restarts the check-quorum timeout if the leader's process was paused (hazard H28). */
+  /** After a process pause, restarts check-quorum and sends a heartbeat round (hazard H28). */
   private void detectPause() {
     if (replica.isLeader()
         && !followers.all().isEmpty()

@@ -146,6 +146,7 @@ final class Replication {
     // Within a term a follower's log never shrinks, so a delayed or duplicate reply is still true.
     progress.matchIndex = Math.max(progress.matchIndex, matchIndex);
     progress.nextIndex = Math.max(progress.nextIndex, progress.matchIndex + 1);
+    // Releases entries that were kept from compaction so that this follower could catch up.
     plan.onMatched(progress);
     switch (progress.state) {
       case PROBE -> progress.toReplicate();

@@ -68,6 +68,10 @@ final class ReplicationPlan {
     replica.out.emit(new Effect.SnapshotNeeded(progress.node));
   }
 
+  /**
+   * Handles the end of a snapshot transfer. Replication pauses until the follower replies, for
+   * example to a heartbeat numbered higher than {@code round}.
+   */
   void onSnapshotSent(Progress progress, boolean success, long index, long round) {
     if (progress.state != Progress.State.SNAPSHOT) {
       return;

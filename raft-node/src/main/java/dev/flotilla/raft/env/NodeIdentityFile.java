@@ -27,7 +27,10 @@ import java.util.regex.Pattern;
  * the generation (the random id of that restore).
  */
 public final class NodeIdentityFile {
-  /** The oldest format, which must be migrated before a node can use the directory. */
+  /**
+   * The older of the two formats of release 0.1, which must be migrated before a node can use the
+   * directory.
+   */
   public static final int FORMAT_1 = 1;
 
   private static final String FILE_NAME = "IDENTITY";

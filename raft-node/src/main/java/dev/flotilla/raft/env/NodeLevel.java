@@ -80,6 +80,7 @@ public final class NodeLevel {
   public synchronized boolean joinGeneration(long requested) throws IOException {
     if (requested != generation && requested != 0 && isEmpty.getAsBoolean()) {
       store.save(file -> file.setGeneration(requested));
+      // Storing a generation has also raised the file's format, to lock out releases before 0.3.
       format = Math.max(format, Levels.V0_3);
       generation = requested;
     }

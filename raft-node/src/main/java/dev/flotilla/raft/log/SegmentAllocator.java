@@ -40,6 +40,7 @@ final class SegmentAllocator {
 
   /**
    * Creates a segment synchronously and durably, zero-filled up to {@code allocatedBytes} bytes.
+   * {@link ZeroFill} selects the size of those writes, here one page.
    */
   Segment create(long sequence, long allocatedBytes) throws IOException {
     String path = directory + "/" + LogFormat.segmentName(sequence);

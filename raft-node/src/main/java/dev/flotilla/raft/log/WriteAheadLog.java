@@ -116,6 +116,7 @@ public final class WriteAheadLog implements AutoCloseable {
       // kernel's cache. So they are moved to the new segment, and their old copy is dropped once
       // that is synced.
       replay.moveTo(active, writer, recovery.lastSyncRecords());
+      // Throws if a group needs an entry that recovery did not find.
       replay.finish(directory);
       unwritten = false;
       writer.sync();
@@ -353,6 +354,7 @@ public final class WriteAheadLog implements AutoCloseable {
     if (active.end() >= prepareAt) {
       reservedSpace.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;
+      // The new file is filled with zeros, in writes sized to suit the active segment's batches.
       allocator.prepare(
           active.sequence + 1, LogFormat.align(options.segmentBytes() + slack), active.zeroFill());
       prepareAt = active.end() + Math.max(1, options.segmentBytes() / RETRY_DIVISOR);

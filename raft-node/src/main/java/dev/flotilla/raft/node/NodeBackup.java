@@ -159,6 +159,11 @@ final class NodeBackup implements BackupHandler {
         });
   }
 
+  /**
+   * Retains the log entries that the agent has not stored yet.
+   *
+   * @param archived the last index that the agent has stored, by group
+   */
   @Override
   public void keepLog(String agent, Map<Integer, Long> archived, long durationMillis) {
     long untilNanos = context.clock.nanoTime() + TimeUnit.MILLISECONDS.toNanos(durationMillis);

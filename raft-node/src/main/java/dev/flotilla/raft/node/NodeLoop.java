@@ -239,12 +239,14 @@ public final class NodeLoop {
           // A seed is an uploaded initial state, as in a restore.
           replicaSet.bootstrapFromSeed(requested.spec(), requested.done());
       case LoopEvent.BootstrapRequested requested -> replicaSet.bootstrap(requested.done());
+      // Copies a replica to local files, for the recovery of a group that has lost its quorum.
       case LoopEvent.CopyRequested requested ->
           ReplicaCopier.start(context, queue, wal, replicaSet, requested);
       case LoopEvent.BackupRequested requested -> requested.run().run();
       // Another thread has finished its part of opening, copying or deleting a replica.
       case LoopEvent.StepDone step -> step.next().run();
       case LoopEvent.AddressesChanged changed -> {
+        // These are the nodes' addresses as recorded in the cluster's metadata.
         context.addresses.setRegistered(changed.registered());
         peerSet.invalidate();
       }
@@ -276,6 +278,8 @@ public final class NodeLoop {
       if (replica == null) {
         context.metrics.peerMessagesRefused.incrementAndGet();
       } else {
+        // The message comes with the sending replica's random id, and its reading of the clock that
+        // timestamps the group's log entries.
         replica.receive(
             groupMessage.message(), groupMessage.incarnation(), groupMessage.groupMillis());
       }

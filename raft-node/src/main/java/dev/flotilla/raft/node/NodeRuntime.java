@@ -213,8 +213,8 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   }
 
   /**
-   * Returns whether the node has no data: all stored replicas are open, started at term 0, and have
-   * never seen a leader.
+   * Returns whether the node has no data: all stored replicas are open for client requests, started
+   * at term 0, and have never seen a leader.
    */
   @Override
   public boolean isEmpty() {
@@ -228,6 +228,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return enqueue(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
   }
 
+  /**
+   * Copies a replica's state and, unless {@code stateOnly}, its log, for a recovery from quorum
+   * loss.
+   */
   @Override
   public CompletableFuture<ReplicaCopy> copyReplica(int group, boolean stateOnly) {
     return enqueue(done -> new LoopEvent.CopyRequested(group, stateOnly, null, done));

@@ -176,6 +176,7 @@ final class ReplicaCopier {
         });
   }
 
+  /** Runs a step on the node's snapshot worker, and then the next step on the event loop. */
   private void runInBackground(Step backgroundStep, Step next) {
     context.snapshots.submit(() ->
         runOrFail(() -> {

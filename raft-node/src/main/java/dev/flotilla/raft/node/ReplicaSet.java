@@ -131,6 +131,7 @@ final class ReplicaSet {
         group,
         new ClientIngress.Group(
             spec.maxCommandBytes(),
+            // Decides which requests may exceed that size limit.
             replica.stateMachine().machine::acceptsLarge,
             replica.inflight(),
             // A roll call is a ReadIndex-style quorum check that a client performs itself.
@@ -298,6 +299,7 @@ final class ReplicaSet {
     specs.remove(group);
     acceptingGroups.remove(group);
     context.metrics.remove(group);
+    // The set of nodes to stay connected to must be recomputed.
     peers.invalidate();
     membershipChanges.close(group);
     replica.close(ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node has closed its replica");

@@ -59,6 +59,7 @@ final class StatusReport {
             .setDiskTotalBytes(context.disk.totalBytes())
             .setDiskFull(context.disk.isFull(context.nowNanos))
             .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
+    // The component that retains log entries for backups also knows the backups' progress.
     context.backupRetention.status(replicas, context.clock).ifPresent(status::setBackup);
     for (Replica replica : replicas) {
       status.addReplicas(build(replica));

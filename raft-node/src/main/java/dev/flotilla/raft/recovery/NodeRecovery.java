@@ -129,6 +129,7 @@ public final class NodeRecovery {
       if (bootstrap) {
         BootstrapMarker.clear(disk);
       }
+      // Set aside disk space, which is released when a log write finds the disk full.
       wal.reserveSpace();
       WriteAheadLog opened = wal;
       return new NodeRuntime(

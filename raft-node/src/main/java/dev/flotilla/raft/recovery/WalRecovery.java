@@ -65,6 +65,7 @@ final class WalRecovery {
    * Prepares the recovery.
    *
    * @param random generates new incarnations
+   * @param owner identifies this node and its data directory, so that foreign files are detected
    */
   WalRecovery(
       NodeOptions options,
@@ -301,6 +302,7 @@ final class WalRecovery {
       Membership initial = directory.isRejoining() ? Membership.EMPTY : spec.bootstrap();
       wal.create(group, new SnapshotMeta(0, 0, initial));
     } else if (spec.isNew() && wasNeverContacted(directory, wal.group(group).orElseThrow())) {
+      // The operator has declared that the group does not exist yet, so there is nothing to join.
       log.info("{}: was waiting to join, but the group is declared new", name(group));
       directory.clearRejoining();
       wal.remove(group);

@@ -58,7 +58,8 @@ final class ApplyQueue {
 
   /**
    * The window's size, which follows that of the Raft core's cache of log entries and is thus
-   * smaller on a small heap.
+   * smaller on a small heap. The minimum is one page: the entries passed to the state machine in
+   * one call.
    */
   private final long windowBytes;
 

@@ -139,7 +139,8 @@ final class ClientRequests {
     }
     if (term == 0 && call.minIndex() == 0) {
       // This replica is waiting for a restore or a leader. Its empty state would report every key
-      // as absent.
+      // as absent. A read with a minimum index is safe, because it waits until that index is
+      // applied.
       refuse(call, ErrorCode.ERROR_CODE_UNAVAILABLE, "this replica has no data yet");
       return;
     }

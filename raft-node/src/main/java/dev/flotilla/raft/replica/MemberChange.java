@@ -227,8 +227,9 @@ final class MemberChange {
   }
 
   /**
-   * Returns the membership with the new node as a learner that is to be promoted once it has caught
-   * up. The node keeps its recorded incarnation (the random id of its replica), if any.
+   * Returns the membership with the new node as a learner that is to be promoted, in place of any
+   * removed node, once it has caught up. The node keeps its recorded incarnation (the random id of
+   * its replica), if any.
    */
   private Membership withLearner(Membership membership) {
     TreeSet<Integer> learners = new TreeSet<>(membership.learners());

@@ -102,8 +102,8 @@ public final class PeerOutbox {
   }
 
   /**
-   * Queues a pulse. Pulses are sent only once all earlier writes are durable, because they may be
-   * replies.
+   * Queues a pulse. A pulse may be a heartbeat reply, so like other Raft replies it is sent only
+   * once all earlier writes are durable.
    */
   void addPulse(int group, Message pulse, long incarnation) {
     pulsesTo(pulse.to()).addMessages(MessageCodec.encode(group, pulse, incarnation, 0));

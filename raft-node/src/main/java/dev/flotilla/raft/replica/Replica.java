@@ -125,6 +125,7 @@ public final class Replica implements Effects {
         new LeaderClock(
             context.clock,
             stateMachine.machine.clockMillis(),
+            // The group's time follows the latest time that a quorum's wall clocks have reached.
             () -> core.reachedByQuorum(context.wallClocks::millis));
     this.sender = new ReplicaSender(context, group, identity.incarnation(), leaderClock, metrics);
     this.rollCalls =
@@ -254,8 +255,8 @@ public final class Replica implements Effects {
       return;
     }
     step(new Input.Receive(message, incarnation));
-    // Update the clock before the reply is sent, because heartbeat and vote replies confirm the
-    // time. Ignore unknown nodes: a forged time could expire every key with a TTL.
+    // Adopt the time first: a heartbeat or vote reply confirms that this node has seen it. Ignore
+    // unknown nodes: a forged time could expire every key with a TTL.
     if (leader == message.from() || core.knows(message.from(), incarnation)) {
       leaderClock.advanceTo(groupMillis);
     }

@@ -109,6 +109,7 @@ public final class ReplicaCompaction {
    */
   public void startIfSnapshotIsStale() {
     long applied = applyQueue.applied().index();
+    // The exchange transfers snapshots between nodes. An unused one is not being sent or installed.
     if (context.snapshots.exchange().store(replica.group).hasUnusedBefore(applied)) {
       startNow(false);
     }

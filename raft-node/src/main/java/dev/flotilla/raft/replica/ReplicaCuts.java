@@ -130,6 +130,7 @@ public final class ReplicaCuts {
     PendingConfirmation round =
         new PendingConfirmation(end, requests.nextId(), context.nowNanos + CONFIRM_TIMEOUT_NANOS);
     pending.add(round);
+    // The argument false forbids a lease read, so a quorum must respond.
     replica.step(new Input.Read(round.readId, false));
     return round.done.thenCompose(succeeded -> {
       if (!succeeded) {

@@ -140,6 +140,7 @@ public final class ReplicaTransfers {
 
   private static boolean isCaughtUp(PeerStatus peer, long lastIndex, RaftOptions options) {
     long lag = lastIndex - peer.matchIndex();
+    // In an idle group, less frequent node-to-node keep-alives replace the heartbeats.
     return lag == 0
         ? peer.sinceContactNanos() < 2 * options.keepAliveNanos()
         : lag <= MAX_LAG

@@ -157,7 +157,8 @@ public final class RollCallResponder {
 
   /**
    * Answers once {@code commitIndex} is applied, because a client's watch may already have observed
-   * a committed entry.
+   * a committed entry. If the state machine cannot answer immediately on this thread, the query is
+   * queued for the thread that applies entries.
    */
   private void answerAsLeader(ClientCall call, Reply.Builder reply, long commitIndex) {
     Optional<byte[]> result =

@@ -124,7 +124,10 @@ public final class SnapshotExchange {
   private final TreeMap<Route, OutgoingTransfer> outgoing = new TreeMap<>();
   private final TreeMap<Integer, IncomingTransfer> incoming = new TreeMap<>();
 
-  /** The snapshot directory of each group that this process last verified. */
+  /**
+   * The snapshot directory of each group that this process last verified, so that a repeated offer
+   * is acknowledged without checksumming the files again.
+   */
   private final Map<Integer, String> knownIntact = new HashMap<>();
 
   /**
@@ -401,8 +404,8 @@ public final class SnapshotExchange {
   }
 
   /**
-   * Removes an ended transfer and reports its result: to the replica first, then to the sender
-   * (hazard H42 in docs/internals/hazards.md).
+   * Removes an ended transfer and reports its result: to the replica first, then to the sender. A
+   * snapshot must not be acknowledged before it is durable (H42 in docs/internals/hazards.md).
    */
   private void finishIfDone(int group, IncomingTransfer transfer) {
     if (!transfer.isDone() || !incoming.remove(group, transfer)) {

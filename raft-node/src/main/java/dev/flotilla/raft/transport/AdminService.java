@@ -126,6 +126,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void raiseFormat(RaiseFormatRequest request, StreamObserver<RaiseFormatReply> reply) {
     int format = request.getFormat();
+    // Formats are numbered like feature levels, starting with that of release 0.1.
     if (format < Levels.V0_1 || format > Levels.NEWEST) {
       String known = "this version knows formats " + Levels.V0_1 + " to " + Levels.NEWEST;
       reply.onError(Status.INVALID_ARGUMENT.withDescription(known).asRuntimeException());

@@ -80,6 +80,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
       StreamObserver<ReplyBatch> replies, BiConsumer<ClientChannel, RequestBatch> submit) {
     ServerCallStreamObserver<ReplyBatch> out = (ServerCallStreamObserver<ReplyBatch>) replies;
     Attributes call = CallAttributes.current();
+    // The stream gets an account in the memory budget for unread replies, which may disconnect a
+    // client that stops reading.
     ClientStream stream =
         new ClientStream(
             out, network.currentLoop(), network.replies().open(() -> network.disconnect(call)));

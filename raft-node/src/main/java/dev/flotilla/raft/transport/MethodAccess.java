@@ -50,11 +50,14 @@ final class MethodAccess implements ServerInterceptor {
   static final Map<String, Set<Role>> ROLES =
       Map.ofEntries(
           allow(PeerGrpc.getMessagesMethod(), NODE),
+          // Bulk carries Raft snapshots.
           allow(PeerGrpc.getBulkMethod(), NODE),
           // Pulses are out-of-band heartbeats between data centres.
           allow(PeerGrpc.getPulsesMethod(), NODE),
-          // Nodes are clients too: leaders record their groups' members in the metadata group.
+          // Exchange is a stream of requests and replies. Nodes are clients too: leaders record
+          // their groups' members in the metadata group.
           allow(ClientGrpc.getExchangeMethod(), NODE, BALANCER, ADMIN, CLIENT),
+          // Control accepts privileged commands, such as the steps of a slot migration.
           allow(ControlGrpc.getExchangeMethod(), NODE),
           allow(HeartbeatsGrpc.getExchangeMethod(), NODE, BALANCER),
           // LoadBoards is the service that aggregates the balancers' load reports.

@@ -104,7 +104,8 @@ public final class NodeServer implements AutoCloseable {
             .addService(clients.controlService())
             .addServices(Stream.of(extraServices).map(BindableService::bindService).toList())
             .addService(
-                // The feature level is the cluster-wide version that enables new formats.
+                // The feature level is the cluster-wide version that enables new formats. Clients
+                // of release 0.1 do not declare which level they support.
                 new AdminService(
                     layout.get().getClusterId(),
                     node,

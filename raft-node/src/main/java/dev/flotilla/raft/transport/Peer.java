@@ -110,6 +110,7 @@ final class Peer {
       sendPulse(MessageBatch.newBuilder().setPong(batch.getPing()).build());
     } else if (batch.getPong() != 0) {
       distance.onPong(batch.getPong());
+      // If the pong shows that the peer is distant, prompt the pulse link's dialer to connect.
       if (acceptsPulses() && !pulses.isUp()) {
         dialers.forEach(dialer -> dialer.onLinkDown(pulses));
       }
@@ -130,6 +131,7 @@ final class Peer {
     messages.allowDials();
     bulk.allowDials();
     pulses.allowDials();
+    // Both nodes dial, but the one with the higher id does so later and less often.
     boolean dialsFirst = self < node;
     dialers =
         List.of(

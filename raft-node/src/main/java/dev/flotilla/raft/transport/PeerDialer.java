@@ -40,7 +40,10 @@ final class PeerDialer<M extends MessageLite> {
   private final BooleanSupplier isNeeded;
   private final boolean dialsFirst;
   private final Network network;
+
+  /** Cancels a call unless the server's certificate is that of the dialed node. */
   private final ServerIdentity server;
+
   private final EventLoop loop;
   private final Backoff backoff;
   private volatile NodeAddress address;

@@ -41,7 +41,13 @@ final class PeerLink<M extends MessageLite> {
       Handshake handshake, Receiver receiver, TransportStats stats, IntConsumer streamEnded) {}
 
   private final int peer;
+
+  /**
+   * The kind of traffic, such as Raft messages or snapshots. Its {@code count} is the number of
+   * items that a message carries for the receiver.
+   */
   private final StreamType<M> type;
+
   private final long bufferBytes;
   private final Shared shared;
 

@@ -101,14 +101,18 @@ public record CommandSpec(
     return level > 0;
   }
 
-  /** Returns whether the command may change any data that the cluster stores. */
+  /**
+   * Returns whether the command may change any data that the cluster stores. {@code MAY_WRITE}
+   * marks those that Redis does not class as writes, such as PUBLISH.
+   */
   public boolean mayWrite() {
     return has(CommandFlag.WRITE) || has(CommandFlag.MAY_WRITE);
   }
 
   /**
    * Returns whether the balancer can serve the command from its cache of keys. Such a command only
-   * reads the keys in its arguments, and neither waits nor changes the connection's state.
+   * reads the keys in its arguments, and neither waits nor changes the connection's state. A {@code
+   * PLAIN_GET} command just returns one key's string value.
    */
   public boolean isCacheable() {
     return has(CommandFlag.READONLY)

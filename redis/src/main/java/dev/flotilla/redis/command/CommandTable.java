@@ -151,7 +151,10 @@ public final class CommandTable {
       return Objects.requireNonNull(last);
     }
 
-    /** Adds a command such as CLIENT, which does nothing without a subcommand. */
+    /**
+     * Adds a command such as CLIENT, which does nothing without a subcommand. The balancer
+     * therefore answers it locally, without contacting the cluster.
+     */
     public Builder container(String name, String summary) {
       return add(name, -2, KeyPositions.NONE, summary, null, CommandTrait.RUNS_LOCALLY);
     }

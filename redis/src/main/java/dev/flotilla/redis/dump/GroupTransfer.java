@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  */
 record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
   /**
-   * Reads the next consumer group. The returned step continues with that group's consumers and
-   * pending entries, and then with the remaining groups.
+   * Reads the next consumer group. A {@code Step} holds the elements read and a continuation, which
+   * here reads that group's consumers and pending entries, and then the remaining groups.
    *
    * @param after the name of the previous group, or null to start with the first
    */
@@ -106,9 +106,9 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
   }
 
   /**
-   * Adds a group, a consumer or a pending entry to the stream. If a page of the stream's B+trees is
-   * not loaded yet, the caller fetches it and repeats the call. This run then skips validation and
-   * continues, to discover the other pages that it needs.
+   * Adds a group, a consumer or a pending entry to the stream. A call that needs an unloaded page
+   * of the stream's B+trees skips validation and continues, to discover the other missing pages.
+   * The caller then fetches them and repeats the call.
    */
   static void add(TreeStream stream, Element.GroupElement element) {
     StreamGroups groups = stream.groups();

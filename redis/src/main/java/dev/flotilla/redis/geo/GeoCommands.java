@@ -159,6 +159,7 @@ public final class GeoCommands {
       zadd.add(Integers.format(GeoPoint.read(options).score()));
       zadd.add(options.next());
     }
+    // Runs ZADD. With true, it would increment the scores.
     return ScoreUpdate.run(context, zadd, false);
   }
 

@@ -53,6 +53,7 @@ final class PlaceFinder {
     long step = Math.min(count, SMALL_SCAN_SIZE);
     for (IndexRange range : rankRanges(area)) {
       while (range.length() > 0 && found.size() < count) {
+        // With false, take and skip count from the start of the range.
         examine(range.take(step, false), found);
         requireLoaded();
         range = range.skip(step, false);
@@ -105,6 +106,7 @@ final class PlaceFinder {
     return found;
   }
 
+  /** Returns the ranks in the set of each covering cell's members. End scores are exclusive. */
   private List<IndexRange> rankRanges(GeoArea subArea) {
     List<IndexRange> ranges = new ArrayList<>();
     for (GeoCell cell : subArea.cells()) {

@@ -133,6 +133,7 @@ public final class FieldExpiryCommands {
   private static Reply readDeadlines(
       CommandContext context, List<ByteString> arguments, TimeScale scale) {
     ByteString key = arguments.get(1);
+    // Opens the hash's B+tree, and first expires any requested fields whose deadline has passed.
     TreeHash hash =
         LazyFieldExpiry.openHashToRead(context, key, arguments.subList(4, arguments.size()));
     List<Reply> replies = new ArrayList<>();

@@ -42,6 +42,10 @@ final class FieldWrites {
     this.hash = LazyFieldExpiry.openHash(context, key);
   }
 
+  /**
+   * Returns the time by the clock of the key's Raft group, but no earlier than the time up to which
+   * the hash's fields have already expired.
+   */
   private long now() {
     return LazyFieldExpiry.now(context, key, hash);
   }
@@ -71,7 +75,7 @@ final class FieldWrites {
     return getAndApply(
         parsed.fields,
         field -> {
-          // The TTL keyword is PERSIST in HGETEX, and KEEPTTL in HSETEX.
+          // In HGETEX, this flag means PERSIST.
           if (parsed.hasPersistOrKeepTtl) {
             persist(field);
           } else {
@@ -101,6 +105,7 @@ final class FieldWrites {
     }
     events.add(KeyEvent.HSET);
     for (Options pairs = new Options(parsed.fields, 0); pairs.hasNext(); ) {
+      // A name or value is storable if it is within the size limit.
       ByteString name = requireStorable(context, pairs.next());
       ByteString value = requireStorable(context, pairs.next());
       if (parsed.deadline.isPresent()) {

@@ -195,6 +195,9 @@ public final class HashCommands {
     return added;
   }
 
+  /**
+   * Sets a field and returns whether it is new. Throws if the name or value is too large to store.
+   */
   private static boolean put(
       CommandContext context, TreeHash hash, ByteString field, ByteString value) {
     return hash.put(requireStorable(context, field), requireStorable(context, value));

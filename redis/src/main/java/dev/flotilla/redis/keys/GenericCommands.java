@@ -144,6 +144,7 @@ public final class GenericCommands {
 
   private static Reply type(CommandContext context, List<ByteString> arguments) {
     ItemSummary item = context.peek(arguments.get(1));
+    // Fails for a type that only a later release knows.
     return item == null ? NONE : Reply.status(item.type().requireKnown().redisName());
   }
 

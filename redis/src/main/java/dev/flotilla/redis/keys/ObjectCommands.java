@@ -104,6 +104,7 @@ public final class ObjectCommands {
           case LIST ->
               TreeList.open(context, key).bytes() <= MAX_LIST_BYTES ? LISTPACK : "quicklist";
           case SET -> setEncoding(TreeMembers.open(context, key));
+          // Opening the hash this way first expires the fields whose TTL has passed.
           case HASH -> hashEncoding(LazyFieldExpiry.openHash(context, key));
           case ZSET ->
               isSmall(TreeZSet.open(context, key), MAX_MEMBERS, scored -> isShort(scored.member()))

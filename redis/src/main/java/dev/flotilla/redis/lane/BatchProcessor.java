@@ -168,8 +168,9 @@ final class BatchProcessor {
     if (size() == 1 && batch.jobs().getFirst().keys.size() > TxnLimits.MAX_OPS && runAsLargeJob()) {
       return;
     }
-    // A first attempt may use possibly stale cached records, which the commit validates. After a
-    // recent conflict, a batch instead reserves its keys against younger batches.
+    // A first attempt may speculate: use possibly stale cached records, which only a commit with
+    // writes validates. After a recent conflict, a batch instead reserves its keys against younger
+    // batches.
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
     BatchReader reader =
         new BatchReader(context, batch, this::runOnLoop, needsSnapshot, speculates);
@@ -392,8 +393,8 @@ final class BatchProcessor {
     if (batch.wasInDoubt() && !committing) {
       failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
     } else if (fullQuota != null && fullQuotas.get(fullQuota) != QuotaState.OVERFULL) {
-      // The next run checks each job against this quota. If this run already did, the quota becomes
-      // OVERFULL, so that jobs that also remove data are no longer exempt.
+      // The next run rejects the jobs that add data under this quota, except those that also remove
+      // some. If this run already did so, the quota becomes OVERFULL, which ends that exception.
       fullQuotas = context.fullQuotas.recordRejection(fullQuota, fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.KeyReserved) {
@@ -441,6 +442,7 @@ final class BatchProcessor {
     batch.deadline.timer.setAwaitedGroup(failed.group());
     if (failed.outcome().isUnknown()) {
       for (Job job : batch.jobs()) {
+        // A read keeps its reply if that is valid whether or not the batch has committed.
         if (!committing || !job.result.independentOfCommit) {
           job.setReply(error, CommandOutcome.UNKNOWN);
         }

@@ -86,7 +86,12 @@ final class BatchReader {
    */
   final boolean orderedReads;
 
+  /**
+   * The services that all lanes (the queues from which batches are formed) share, such as the
+   * router, which sends each request to its group's leader.
+   */
   private final LaneContext context;
+
   private final LaneBatch batch;
   private final Executor stepExecutor;
   private final boolean speculates;

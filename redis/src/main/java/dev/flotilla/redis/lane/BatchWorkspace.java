@@ -38,7 +38,9 @@ final class BatchWorkspace {
    */
   private static final int EXEMPT_INTERNAL_KEYS = 8;
 
+  /** The services and settings that all batches of this balancer share. */
   final LaneContext context;
+
   final ReadSet reads;
   final WriteBuffer writes;
 
@@ -81,8 +83,8 @@ final class BatchWorkspace {
   private boolean isPlainRead;
 
   /**
-   * Whether the running job has observed a write of this batch, or a speculative (possibly stale)
-   * read.
+   * Whether the running job has observed a write of this batch, or a speculative record (one from a
+   * possibly stale cache).
    */
   private boolean sawUncommitted;
 
@@ -163,6 +165,10 @@ final class BatchWorkspace {
         "ERR a command, MULTI or script may read and compute for at most five minutes");
   }
 
+  /**
+   * Notes that a large job is needed, if the transaction is too large and the cluster's version
+   * supports large jobs.
+   */
   void recordExceededLimit(LimitExceeded limit) {
     needsLargeJob |= limit.limit() == RedisLimit.TRANSACTION_SIZE && context.hasLargeTransactions();
   }
@@ -371,7 +377,8 @@ final class BatchWorkspace {
 
   /**
    * Returns the clock of the key's own Raft group, so that another group's wrong clock cannot
-   * expire the key's hash fields.
+   * expire the key's hash fields. If no read has reported that clock, discards the run and returns
+   * an estimate.
    */
   long clockOf(BatchKey key) {
     if (key.clockMillis != 0) {

@@ -79,7 +79,8 @@ final class CommitPlan {
       ops.add(op);
     }
     if (primary > 0) {
-      // The primary group takes no locks, so the most contended key goes first.
+      // The primary group writes together with the commit decision and takes no locks, so the most
+      // contended key goes first.
       Collections.swap(ops, 0, primary);
     }
     if (!messages.isEmpty()) {
@@ -155,7 +156,8 @@ final class CommitPlan {
     if (writes) {
       return KvRequest.Txn.ordered(ops, reservation);
     }
-    // A single round of checks cannot detect that an absent key was created and deleted again.
+    // Revisions only grow, so per-group checks prove that present keys have not changed. They would
+    // miss an absent key that was created and deleted again.
     return checksAbsence ? KvRequest.Txn.ordered(ops, null) : KvRequest.Txn.perGroupRead(ops, null);
   }
 
@@ -176,6 +178,7 @@ final class CommitPlan {
    * Updates the caches and wakes blocked commands after the commit. This happens before the replies
    * are sent, so that a blocked command runs before the writer's next command.
    *
+   * @param context the caches and services that all of the balancer's lanes (command queues) share
    * @param results the result of each operation, or empty if the response contains none
    * @param isLatest whether no later batch can have changed the keys
    */

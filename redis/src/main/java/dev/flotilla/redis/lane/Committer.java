@@ -74,7 +74,7 @@ final class Committer {
    * Sends a batch's commit. A batch that had to be executed again never shares a two-phase commit.
    */
   CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
-    // A batch's reservations are released only by a transaction that it does not share.
+    // A batch's commit also releases its reservations, which a combined commit cannot do.
     if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
       // Only a transaction can keep waiting until an unknown outcome is resolved.
       Command write = batch.anyJob(Job::awaitsOutcome) ? null : plan.asSingleKeyWrite();

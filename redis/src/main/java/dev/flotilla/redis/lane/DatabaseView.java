@@ -81,6 +81,7 @@ class DatabaseView implements KeyView {
   @Override
   public @Nullable Item get(ByteString key) {
     BatchKey source = open(key, false);
+    // The key is not loaded yet, or was loaded without its large value.
     if (source.lacksValue()) {
       workspace.reads.requestValue(source);
       workspace.recordKeyMiss();
@@ -116,6 +117,7 @@ class DatabaseView implements KeyView {
     workspace.writes.replace(target, item, 0);
   }
 
+  /** Buffers a SET that reads neither the key nor the clock: its TTL counts from the commit. */
   void put(ByteString key, PlainSet set) {
     workspace.writes.replace(
         open(key, true), new Item(KeyType.STRING, set.value(), 0), set.ttlMillis());

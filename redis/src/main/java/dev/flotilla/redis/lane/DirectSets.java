@@ -114,6 +114,7 @@ public final class DirectSets {
       set.answer.complete(answer);
       context.keysInUse.release(key);
       if (answer instanceof Failed failed) {
+        // A lane takes over the failed SET, and handles the failure like that of its own batches.
         int database = RedisKeys.databaseOf(key);
         Job job =
             new Job(set.source, List.of(set.command), database, null, link.onLoop(set.onResult));

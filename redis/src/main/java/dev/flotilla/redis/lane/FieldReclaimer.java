@@ -125,6 +125,7 @@ public final class FieldReclaimer {
     Invocation command =
         new Invocation(RECLAIM, arguments, KeyPermissions.ALL, List.of(key), false, null);
     CompletableFuture<Reply> reply = new CompletableFuture<>();
+    // Each job needs a source, which normally represents a client's connection.
     JobSource source = new JobSource();
     source.reclaimsExpiredFields = true;
     lanes.add(

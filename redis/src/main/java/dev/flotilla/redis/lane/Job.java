@@ -34,7 +34,10 @@ public final class Job {
   private static final int ARGUMENT_OVERHEAD_BYTES = 48;
   private static final int COMMAND_OVERHEAD_BYTES = 96;
 
-  /** The state of the connection that sent the job. */
+  /**
+   * The state of the connection that sent the job. Once its input has ended, the client may have
+   * disconnected.
+   */
   final JobSource source;
 
   final List<Invocation> commands;
@@ -62,16 +65,16 @@ public final class Job {
   List<Lane.Assignment> assignments = List.of();
 
   /**
-   * The job's keys that slow earlier jobs have blocked ever since the lane first skipped this job
-   * for a blocked key, or null before that. Once the list is empty, later jobs on this job's keys
-   * may no longer overtake it, which prevents starvation.
+   * The job's keys that earlier jobs have occupied without a break since the lane first had to skip
+   * this job, or null before that. Once each key has been free and the list is empty, later jobs on
+   * this job's keys may no longer overtake it, which prevents starvation.
    */
   @Nullable List<Lane.Assignment> initialBlockers;
 
   /** The random seed, which gives a command such as SPOP the same numbers in each run. */
   long seed;
 
-  /** The kind of thread on which the job runs. */
+  /** Where the job runs: on an event loop, or on the worker threads for short or for long jobs. */
   ExecutionTier tier;
 
   /** The memory limit that applies if this job runs as a large job. */

@@ -110,6 +110,7 @@ final class JobContext extends DatabaseView implements CommandContext {
             RedisLimit.TIME,
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
+      // The connection itself runs a local command, after the MULTI has committed.
       replies.add(command.local() ? Reply.NULL : run(command));
       boolean fits = replySize.add(replies.getLast());
       if (workspace.largeJobMemory != null) {
@@ -165,6 +166,11 @@ final class JobContext extends DatabaseView implements CommandContext {
     return reply;
   }
 
+  /**
+   * Runs one command.
+   *
+   * @param set the parsed form of a SET that needs no read, or null for any other command
+   */
   private Reply invoke(CommandSpec spec, List<ByteString> arguments, @Nullable PlainSet set) {
     CommandHandler handler = spec.handler();
     if (handler == null) {
@@ -284,10 +290,12 @@ final class JobContext extends DatabaseView implements CommandContext {
     try {
       long bytesBefore = access.bytesTouched;
       Reply reply = invoke(spec, arguments, null);
+      // Count the bytes that the script reads from each key, for the load statistics.
       if (access.scriptReads != null) {
         access.scriptReads.add(prefix, spec, arguments, reply);
       }
       if (predictor != null && workspace.commandHasMissed()) {
+        // Only misses of keys are predicted, and only while the job has memory to spare.
         return workspace.mayPredict() ? predictor.predict(spec.name(), arguments, reply) : reply;
       }
       if (predictor != null) {
@@ -343,6 +351,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     return access.permissions.user();
   }
 
+  /** Returns whether scripts run without being stored for EVALSHA, as on a full disk. */
   @Override
   public boolean storesNoScripts() {
     return job.skipsScriptStorage;
@@ -516,6 +525,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   public boolean isDue(ByteString key, long deadlineMillis) {
     BatchKey used = workspace.use(prefix.concat(key));
     long remainingMillis = deadlineMillis - used.approximateClockMillis();
+    // Report when the key will have expired fields to remove.
     workspace.context.fieldExpiryListener.accept(used.name, remainingMillis);
     return (used.approximateClockMillis() == 0 || remainingMillis <= 0)
         && deadlineMillis <= workspace.clockOf(used);

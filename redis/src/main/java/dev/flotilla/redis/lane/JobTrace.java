@@ -229,6 +229,8 @@ final class JobTrace {
         traces.stream()
             .anyMatch(trace -> trace.hasExpiredFields || trace.job.source.reclaimsExpiredFields);
     for (JobTrace trace : traces) {
+      // The source is the job's connection. Its noLoopId tags its writes for CLIENT TRACKING
+      // NOLOOP, or is 0.
       JobSource source = trace.job.source;
       boolean isWanted =
           source.noLoopId != 0 || trace.workspace.context.notifications.wantsKeyspaceEvents();

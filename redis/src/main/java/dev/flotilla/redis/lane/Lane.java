@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A queue of jobs (Redis commands or MULTI blocks) that share keys or connections, and are executed
- * in batches. A lane runs one batch at a time, except after lanes have merged, or a batch has been
- * split or has stalled. A <i>stalled</i> batch has taken so long that the lane proceeds without it,
- * and defers only the jobs that depend on it.
+ * in batches. A lane runs one batch at a time, except after lanes have merged, a failing batch has
+ * been split by connection, or a batch has stalled. A <i>stalled</i> batch has taken so long that
+ * the lane proceeds without it, and defers only the jobs that depend on it.
  */
 final class Lane {
   /** Binds a key or a connection to a lane for as long as it has jobs in that lane. */
@@ -167,6 +167,7 @@ final class Lane {
       // A batch of probes (read-only trial runs of blocking commands) must fit one lookup in the
       // balancer's read cache.
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
+      // A job runs alone if it is long-running, or to find out which job got a batch rejected.
       boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= maxKeys && !job.runsAlone();
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
         break;

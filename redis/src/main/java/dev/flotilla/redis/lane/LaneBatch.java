@@ -84,6 +84,7 @@ final class LaneBatch implements RetryPolicy {
     return jobs;
   }
 
+  /** Returns the batch's lane, or the lane into which it has since been merged. */
   Lane lane() {
     return lane.current();
   }
@@ -97,6 +98,10 @@ final class LaneBatch implements RetryPolicy {
     return false;
   }
 
+  /**
+   * Returns whether the batch reserves the keys that it reads, as it does after a recent commit
+   * conflict in its lane.
+   */
   boolean reservesKeys() {
     return lane().reservesKeys(context.nanoTime());
   }

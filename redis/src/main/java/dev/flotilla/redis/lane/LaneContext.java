@@ -50,7 +50,10 @@ public final class LaneContext {
   final IntSupplier maxValueBytes;
   final LargeJobOptions largeJobOptions;
   public final LargeCommandMemory largeJobBudget;
+
+  /** The clocks, the event loop and the worker threads. */
   final EngineEnvironment environment;
+
   final EngineEvents events;
 
   /** Lists a database's keys for commands such as SCAN and KEYS. */
@@ -58,7 +61,10 @@ public final class LaneContext {
 
   final Waiters blockedClients;
   final Channels channels;
+
+  /** The setting of Redis's keyspace notifications. */
   final NotificationSetting notifications;
+
   final RandomGenerator random;
 
   /**
@@ -119,6 +125,9 @@ public final class LaneContext {
     this.speculativeReads = new SpeculativeReads(recordCache);
   }
 
+  /**
+   * Returns whether the cluster supports the transactions of large jobs, which release 0.6 added.
+   */
   boolean hasLargeTransactions() {
     return router.layout().level() >= Levels.V0_6;
   }

@@ -143,7 +143,7 @@ final class LaneRun {
     return workspace.writes.messageWrites(context.maxValueBytes.getAsInt());
   }
 
-  /** Returns the encoded keyspace events to attach to the write of each key. */
+  /** Returns the encoded keyspace events to attach, as a "note", to the write of each key. */
   Map<BatchKey, ByteString> encodedKeyEvents() {
     return JobTrace.encodeNotes(traces);
   }
@@ -163,6 +163,7 @@ final class LaneRun {
   Command withDiskAndQuotaExemptions(Command write) {
     List<Command> ops =
         Arrays.asList(freesSpace() ? write.toBuilder().setMakesRoom(true).build() : write);
+    // Large transactions require release 0.6's feature level, so its flags are available.
     quotas.markChecked(ops, Levels.V0_6);
     return ops.getFirst();
   }

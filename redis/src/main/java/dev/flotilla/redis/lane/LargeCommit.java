@@ -63,6 +63,7 @@ final class LargeCommit {
     this.context = run.workspace.context;
     this.attempt = attempt;
     this.run = run;
+    // Redis keyspace notifications are attached to the write of their key.
     Map<BatchKey, ByteString> eventsByKey = run.encodedKeyEvents();
     for (BatchKey key : run.workspace.reads.keys()) {
       if (key.version != null) {
@@ -117,6 +118,7 @@ final class LargeCommit {
                 Put.newBuilder()
                     .setKey(key.name)
                     .setType(whole.getType())
+                    // Whether the key's existing pages are edited, rather than dropped first.
                     .setKeepParts(whole.getKeepParts()))
             .build());
   }
@@ -216,7 +218,10 @@ final class LargeCommit {
         .thenApply(_ -> true);
   }
 
-  /** Updates the caches and wakes blocked commands after the commit. */
+  /**
+   * Drops the written keys from the cache that optimistic (speculative) reads use, and wakes
+   * blocked commands.
+   */
   void onCommitted() {
     for (BatchKey key : written) {
       context.speculativeReads.forget(key.name);

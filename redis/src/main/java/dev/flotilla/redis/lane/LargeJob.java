@@ -71,7 +71,8 @@ final class LargeJob {
 
   /**
    * Whether the job publishes Pub/Sub messages. The key that carries them ({@code MessageLog.HEAD})
-   * must then be in the primary slot, or "anchor", of the two-phase commit.
+   * must then be in the primary slot, or "anchor", of the two-phase commit, because subscribers
+   * need the messages in one log entry, which only the Commit request to that slot guarantees.
    */
   private boolean publishes;
 
@@ -83,6 +84,7 @@ final class LargeJob {
     this.job = batch.jobs().getFirst();
     this.startMillis = context.wallMillis();
     this.startNanos = context.nanoTime();
+    // Run on the thread pool for long jobs.
     job.tier = ExecutionTier.LONG_WORKER;
     // Do not store the job's scripts for EVALSHA: that would keep the list of scripts, which all
     // clients share, locked.

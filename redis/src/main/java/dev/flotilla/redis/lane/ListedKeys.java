@@ -152,6 +152,7 @@ final class ListedKeys implements DatabaseKeys {
     Reply.Failure error = listed.error();
     if (error != null) {
       String text = error.text().toStringUtf8();
+      // exceeded() creates the exception for a job that needs more memory than its limits allow.
       throw listed.isTooLarge() ? view().limits().exceeded(text) : new LimitExceeded(text);
     }
     return listed;

@@ -96,7 +96,8 @@ final class LockingReader {
     if (heapBytes() > maxBytes) {
       throw LargeJobMemory.limitExceeded(maxBytes);
     }
-    // The request may use the formats of release 0.6 (Levels.V0_6).
+    // Levels.V0_6 selects the request size limit and read options of release 0.6, which introduced
+    // large jobs.
     if (reads.hasPendingKeys()) {
       return attempt
           .read(reads.nextRequest(Levels.V0_6, MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
@@ -108,6 +109,7 @@ final class LockingReader {
             return true;
           });
     }
+    // A listing enumerates or counts a database's keys, for commands such as KEYS and DBSIZE.
     DatabaseListing.Query query = reads.nextListing();
     if (query == null) {
       return CompletableFuture.completedFuture(false);

@@ -138,8 +138,8 @@ final class QuotaChecker {
       ops.replaceAll(op -> {
         ByteString prefix = fullQuotaPrefixOf(CommandOperation.of(op).key(op));
         // Under a quota that is full but not overfull, the check is lenient: it allows growth in
-        // exchange for a removal. The group rejects such an operation if the quota is overfull by
-        // then.
+        // exchange for a removal. From release 0.6's level on, the operation is flagged as such,
+        // and the group rejects it if the quota is overfull by then.
         boolean lenient =
             level >= Levels.V0_6 && prefix != null && fullQuotas.get(prefix) == QuotaState.FULL;
         return prefix == null

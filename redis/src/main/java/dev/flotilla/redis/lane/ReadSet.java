@@ -256,6 +256,7 @@ final class ReadSet {
           requests++;
         }
         key.speculative = true;
+        // A hash with expiring fields needs an estimate of its own group's clock.
         if (FieldExpiry.of(record.type(), record.value()) != null) {
           key.estimatedMillis = speculativeReads.estimateClockMillis(key.name);
         }
@@ -362,6 +363,7 @@ final class ReadSet {
       if (key.isRead()) {
         read.setOmitValue(key.omittedValueBytes == 0 || key.omittedValueBytes > key.maxStringBytes);
       } else if (level >= Levels.V0_5 && key.maxStringBytes != Integer.MAX_VALUE) {
+        // Nodes support this limit from release 0.5 on.
         read.setMaxStringBytes(keepsOnlyTinyValue(key) ? TINY_VALUE_BYTES : key.maxStringBytes);
       }
       for (long part : Objects.requireNonNull(key.pendingParts)) {
@@ -440,6 +442,7 @@ final class ReadSet {
     if (key.parts.isEmpty()) {
       key.parts = new LinkedHashMap<>();
     }
+    // An absent key or a string (type 0) has no parts.
     if (result.getStatus() != Status.STATUS_OK || result.getTypeValue() == 0) {
       pendingParts.forEach(number -> key.parts.put(number, ByteString.EMPTY));
       pendingParts.clear();

@@ -108,8 +108,8 @@ public final class LargeAttempt {
     this.stepRecords = stepRecords;
     this.startMillis = startMillis;
     this.leaseMillis = leaseMillis;
-    // The ballot is the attempt's priority in conflicts. Large transactions share the lowest
-    // ballot, so a conflicting ordinary transaction releases its locks.
+    // In a lock conflict, the lower ballot wins. Large transactions share the lowest ballot, so a
+    // conflicting ordinary transaction releases its locks.
     this.id =
         Attempt.newBuilder()
             .setBallot(TxnLimits.LARGE_BALLOT)
@@ -203,7 +203,11 @@ public final class LargeAttempt {
     }
   }
 
-  /** A sequence of requests in which each successful one counts as progress of the attempt. */
+  /**
+   * Sends items in steps. A successful step counts as progress of the attempt, unless all its
+   * operations are still waiting for locks. {@code accept} returns how many of a step's items are
+   * done.
+   */
   private abstract class ProgressSteps<T> extends StepDelivery<T> {
     ProgressSteps() {
       super(router, environment, stepRecords);

@@ -36,8 +36,8 @@ final class ListPops {
   private ListPops() {}
 
   /**
-   * Registers the commands. {@code MAKES_ROOM} allows the moves on a full disk, despite {@code
-   * DENYOOM}.
+   * Registers each command with its syntax, Redis arity, key positions, summary, handler and flags.
+   * {@code MAKES_ROOM} allows the moves on a full disk, despite {@code DENYOOM}.
    */
   static void register(CommandTable.Builder table) {
     table
@@ -193,6 +193,7 @@ final class ListPops {
     if (Pops.isPresent(context, arguments.get(1), KeyType.LIST)) {
       return move(context, arguments, ends);
     }
+    // In a MULTI or a script, the command may not block, and returns this reply immediately.
     Reply timeoutReply = context.mayBlock() ? Reply.NULL_ARRAY : Reply.NULL;
     return context.block(arguments.subList(1, 2), timeout, timeoutReply, arguments);
   }

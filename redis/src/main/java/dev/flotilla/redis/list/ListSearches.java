@@ -71,6 +71,7 @@ final class ListSearches {
     if (pivot.isEmpty()) {
       return Reply.integer(-1);
     }
+    // requireStorable() rejects an element that is too large.
     list.insert(
         pivot.getFirst() + (after ? 1 : 0),
         StoredCollection.requireStorable(context, arguments.get(4)));

@@ -56,7 +56,7 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   /**
    * Starts a round. The result's responses are of type {@link KvAnswer.KeyCounts}. A failure is
    * either a {@link KvAnswer.Failed}, or the response of a group that is still building its
-   * counters or could not count all its expired keys.
+   * counters or has not determined how many of its stored keys have expired and must be left out.
    */
   static CompletableFuture<EpochRound.Result<KvAnswer>> run(
       KvService router, RouterEnvironment environment, CountKeyspace query) {

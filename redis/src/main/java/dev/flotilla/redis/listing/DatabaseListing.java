@@ -206,6 +206,7 @@ public final class DatabaseListing {
    */
   public CompletableFuture<Result> list(Query query, LongPredicate reserveMemory) {
     Lister lister = new Lister(query, reserveMemory);
+    // A cluster that still uses an older release's data format has no key counters.
     if (query.isDatabaseSize() && CounterRound.isSupported(router)) {
       lister.readCounters();
     } else if (query.cursor == 0) {
@@ -230,6 +231,10 @@ public final class DatabaseListing {
             });
   }
 
+  /**
+   * Returns the options of a request. The policy resends a request that a transaction's lock
+   * blocks, because the lock may outlast the request's timeout.
+   */
   private CallOptions options(LockWaitPolicy retryPolicy) {
     return new CallOptions(ClusterTimeouts.timeoutNanos(router), null, retryPolicy);
   }

@@ -76,6 +76,7 @@ final class FunctionCatalog {
   }
 
   static FunctionCatalog open(CommandContext context) {
+    // Internal keys hold the server's own data, such as scripts, and need no permissions.
     return open(context.internalKeys(), RedisKeys.FUNCTIONS);
   }
 

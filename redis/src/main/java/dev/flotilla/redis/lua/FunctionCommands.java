@@ -161,6 +161,7 @@ public final class FunctionCommands {
             NOSCRIPT);
   }
 
+  /** Runs a function, which executes its Redis commands through a {@link ContextHost}. */
   private Reply call(CommandContext context, List<ByteString> arguments, boolean readOnly) {
     FunctionCatalog catalog = FunctionCatalog.open(context);
     FunctionCatalog.Entry function = catalog.function(ScriptText.of(arguments.get(1)));
@@ -188,6 +189,7 @@ public final class FunctionCommands {
   private Reply load(CommandContext context, List<ByteString> arguments) {
     Options options = new Options(arguments, 2);
     boolean replaces = false;
+    // The keyword counts only if at least one argument, the code, follows.
     while (options.take("REPLACE", 1)) {
       replaces = true;
     }

@@ -39,8 +39,9 @@ public final class ScriptCommands {
   private ScriptCommands() {}
 
   /**
-   * Registers the commands. Each call creates a separate cache of compiled scripts. {@code
-   * RUNS_SCRIPT} keeps a command off the event loops.
+   * Adds each command with its syntax, Redis arity, key positions, summary, handler and flags.
+   * {@code NOSCRIPT} and {@code STALE} are Redis's flags, and {@code RUNS_SCRIPT} keeps a command
+   * off the event loops. Each call creates a separate cache of compiled scripts.
    */
   public static void register(CommandTable.Builder table) {
     ScriptCommands scripts = new ScriptCommands();

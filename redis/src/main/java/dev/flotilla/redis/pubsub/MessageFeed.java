@@ -162,6 +162,7 @@ final class MessageFeed implements OnDemandWatch.Listener {
           if (isSharded) {
             subscriptions.deliverSharded(messages.get(i), messages.get(i + 1));
           } else {
+            // Channel and payload. The null means that no key permission is needed to receive them.
             subscriptions.deliver(messages.get(i), messages.get(i + 1), null);
           }
         }

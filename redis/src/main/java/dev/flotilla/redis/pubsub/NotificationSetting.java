@@ -114,8 +114,9 @@ public final class NotificationSetting {
   }
 
   /**
-   * Returns whether the requested events are already covered, so that CONFIG SET may succeed for a
-   * client that cannot change the setting.
+   * Returns whether the requested events are among those in effect, or among those reported while
+   * the setting is unset. CONFIG SET then succeeds even for a client that may not change the
+   * setting.
    */
   public boolean covers(EventFlags requested) {
     return requested.isEnabled()

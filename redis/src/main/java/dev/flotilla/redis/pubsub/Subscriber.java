@@ -316,8 +316,8 @@ public final class Subscriber {
   /**
    * Delivers a message, or disconnects the client if it has lost permission for the channel.
    *
-   * @param revealedKey the key that the message reveals, if any; a client that may not read this
-   *     key does not get the message
+   * @param revealedKey the key that a keyspace notification names, or null for other messages; a
+   *     client that may not read this key does not get the message
    */
   void receive(Reply message, ByteString permissionKey, @Nullable ByteString revealedKey) {
     if (closed) {

@@ -48,6 +48,8 @@ public final class SubscriberCounter {
 
   private final TaskLoop loop;
   private final Subscriptions local;
+
+  /** Lists a key range across all groups. */
   private final MergingScan scan;
 
   /** The key for this balancer's counts. Empty until another balancer is known. */
@@ -94,6 +96,7 @@ public final class SubscriberCounter {
           PREFIX.concat(
               ByteString.copyFromUtf8(Long.toHexString(loop.environment().random().nextLong())));
     }
+    // Leave out the channels that do not fit, because a scan would omit a larger value.
     ByteString counts = pack(local.counts(KvRequest.Scan.MAX_VALUE_BYTES));
     if (counts.equals(stored) && (counts.isEmpty() || now - storedNanos < TTL_NANOS / 3)) {
       return;

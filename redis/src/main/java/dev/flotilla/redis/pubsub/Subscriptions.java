@@ -43,7 +43,10 @@ final class Subscriptions implements Channels {
    */
   private final Map<ByteString, Integer> countByHead = new LinkedHashMap<>();
 
-  /** Counts the subscribers at the other balancers. */
+  /**
+   * Counts the subscribers at the other balancers, using the router (which sends each request to
+   * its group's leader).
+   */
   final SubscriberCounter counter;
 
   private long bytes;

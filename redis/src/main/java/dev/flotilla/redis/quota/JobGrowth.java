@@ -199,6 +199,7 @@ public final class JobGrowth {
       Change change = entry.getValue();
       boolean isShorter = change.elements < 0 && shortened.contains(entry.getKey());
       if ((isShorter || consumedStreams.contains(entry.getKey())) && sources++ < MAX_SOURCES) {
+        // Record the move. The source drains if its elements cannot come back to it.
         drains |= !flows.addAndFindCycle(entry.getKey(), targets);
       }
       if (isShorter) {

@@ -158,7 +158,9 @@ public final class DumpCommands {
     RdbPayload payload =
         RdbPayload.parse(bytes)
             .orElseThrow(() -> new CommandError("ERR DUMP payload version or checksum are wrong"));
+    // largeBody() is the same body with a much higher limit on decompressed bytes.
     RdbInput in = context.limits().isLarge() ? payload.largeBody() : payload.body();
+    // Hash fields expire by the clock of the key's Raft group.
     RdbValueReader reader =
         new RdbValueReader(in, payload.version(), limits(context), context.clockOf(key));
     int code = in.u8();

@@ -25,7 +25,13 @@ final class RdbGroupReader {
 
   private final RdbInput in;
   private final int rdbType;
+
+  /**
+   * Receives the decoded elements. Once it has rejected the stream as impossible to store, reading
+   * continues only to reach the end of the value.
+   */
   private final ElementSink out;
+
   private final List<long[]> chunks = new ArrayList<>();
 
   /**

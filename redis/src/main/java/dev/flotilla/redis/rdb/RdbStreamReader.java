@@ -140,7 +140,8 @@ final class RdbStreamReader {
 
   /**
    * Adds a string to the current entry's size, and returns whether the entry is still within the
-   * limit. Even an empty string has a cost.
+   * limit: that of one value, plus extra bytes for field names and other values. Even an empty
+   * string has a cost.
    */
   private boolean tryReserve(ByteString text) {
     int maxBytes = out.limits.maxElementBytes();

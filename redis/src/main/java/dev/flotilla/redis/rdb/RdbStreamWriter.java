@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes a Redis stream in the RDB format: its entries in listpack nodes of Redis's default size,
  * then its metadata, then its consumer groups. {@link RdbStreamReader} describes the layout of a
- * node.
+ * node. The format puts each count before its elements, so they are buffered in an {@link
+ * RdbSpool}, which spills to a temporary file.
  */
 final class RdbStreamWriter implements AutoCloseable {
   private static final int NODE_BYTES = 4 << 10;

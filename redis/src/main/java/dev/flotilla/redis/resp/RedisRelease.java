@@ -22,8 +22,8 @@ public enum RedisRelease {
 
   /**
    * Returns the version to report at a feature level (the cluster-wide version that enables new
-   * formats). Redis 7.4 implies expiring hash fields, which require feature level 7 ({@link
-   * Levels#V0_6}).
+   * formats). Redis 7.4 implies expiring hash fields, which require the feature level of Flotilla
+   * 0.6.
    */
   public static RedisRelease atLevel(int level) {
     return level >= Levels.V0_6 ? V7_4 : V7_2;

@@ -349,8 +349,8 @@ public final class RespDecoder {
               + " bytes in one argument, and limits.value-bytes in a value";
       return oversized(error, received, true);
     }
-    // Reject the command only after its name and key have arrived, because the balancer's status
-    // report names them for each exceeded limit.
+    // Reject the command only after its name and key have arrived, so that the balancer can show
+    // operators which command and key exceeded the limit.
     long bytes =
         (long) argumentsHeapBytes + bulkLength + (long) ARGUMENT_OVERHEAD_BYTES * argumentsLeft;
     return bytes > availableBytes && received.size() >= 2

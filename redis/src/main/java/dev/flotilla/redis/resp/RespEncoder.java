@@ -155,6 +155,8 @@ public final class RespEncoder {
   }
 
   private void begin(RespVersion version, Reply reply, ByteBuffer out) {
+    // Pairs and Versioned have different forms in RESP2 and RESP3, to which forVersion converts
+    // them.
     switch (reply instanceof Reply.Bulk ? reply : Reply.forVersion(version, reply)) {
       case Reply.Bulk bulk -> beginString('$', bulk.value(), out);
       case Reply.Status status -> beginLine('+', status.text(), out);

@@ -85,7 +85,8 @@ final class BlockingJob implements Waiter.Command {
   private @Nullable Long failingSinceNanos;
 
   /**
-   * Creates a job whose callbacks both run on the connection's event loop.
+   * Creates a job whose callbacks both run on the connection's event loop, which is reached through
+   * the mailbox {@code link().fromEngine()}.
    *
    * @param onReply receives the result of the last run, and the reply to send
    */
@@ -194,6 +195,7 @@ final class BlockingJob implements Waiter.Command {
         popGroup.emptyResult = result;
         popGroup.add(parked, true);
       }
+      // A key may have been written between the command's read and its parking.
       context.waiters().wakeIfChanged(parked);
     }
   }

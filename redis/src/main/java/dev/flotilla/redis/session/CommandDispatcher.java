@@ -184,6 +184,7 @@ final class CommandDispatcher {
    *     with other commands
    */
   private void complete(PendingCommand command, JobResult result, Reply reply, boolean sentAlone) {
+    // ANSWERED means a final reply. unlessTransient() changes that for a retryable error.
     boolean isResultReply = reply.equals(result.reply());
     CommandOutcome outcome =
         isResultReply ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
@@ -241,6 +242,7 @@ final class CommandDispatcher {
       return;
     }
     queue.pipeline.recordKeyAccess();
+    // The listing component scans and deletes the keys of whole databases.
     completeAsync(command, context.callOnEngine(() -> context.listing().delete(ranges)));
   }
 

@@ -109,7 +109,7 @@ public final class IdlePops {
           result -> {
             confirming = false;
             // The probe found the keys empty, or was inconclusive (needsRegularRun: it would have
-            // popped an element, or missed the read cache), or failed.
+            // popped an element, or needed a key that the balancer has not cached), or failed.
             if (result.blocked() != null) {
 
               covered.stream().filter(pop -> !pop.isExpired()).forEach(unconfirmed::remove);
@@ -120,6 +120,8 @@ public final class IdlePops {
             }
             scheduleConfirmation();
           };
+      // A job is a lane's unit of work. Its source is per-connection state, so the probe gets a new
+      // one.
       Job probe = new Job(new JobSource(), List.of(command), database, null, onResult);
       // The arguments of blocking() mark the job as a probe that has not blocked before.
       lanes.add(probe.blocking(true, false), null);

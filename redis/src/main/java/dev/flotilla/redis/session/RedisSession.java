@@ -26,7 +26,7 @@ public final class RedisSession {
 
   /**
    * The connection's state that is shared with the event loop that executes its commands and MULTIs
-   * (jobs).
+   * (jobs). Messages reach that loop through {@code context.link()}.
    */
   private final JobSource source = new JobSource();
 
@@ -223,6 +223,7 @@ public final class RedisSession {
   }
 
   private boolean sendReply() {
+    // Register the keys that completed commands have read for CLIENT TRACKING.
     tracking.registerCompleted(queue);
     PendingCommand completed = queue.poll();
     if (completed != null) {
@@ -238,6 +239,8 @@ public final class RedisSession {
       return false;
     }
     CommandSpec spec = command.spec;
+    // The error is set if the connection has already discarded the command, for example as too
+    // large.
     Reply dropError = command.dropError;
     if (dropError == null && spec != null && spec.accepts(command.arguments.size())) {
       return tryToStart(command, spec);
@@ -266,6 +269,7 @@ public final class RedisSession {
             && (queue.started() == 0 || dispatcher.hasUnsentReads());
     // A local command, such as AUTH, is executed by the connection itself.
     boolean local = !cached && connection.isLocal(spec);
+    // A RUNS_IN_MULTI command, such as EXEC, runs immediately instead of being queued.
     boolean joinsMulti = multi.isOpen() && !spec.has(CommandFlag.RUNS_IN_MULTI);
     boolean barrier = !joinsMulti && (local || spec.has(CommandFlag.BARRIER));
     if ((!cached && dispatcher.hasUnsentReads())
@@ -300,6 +304,7 @@ public final class RedisSession {
     } else if (command.changesSubscriptions()) {
       subscriptions.change(command, spec);
     } else {
+      // The last argument lets the connection's only command bypass batching.
       dispatcher.start(command, spec, queue.size() == 1 && tracking.mode() == null);
     }
     tracking.onStarted(command, spec, local || multi.isOpen());

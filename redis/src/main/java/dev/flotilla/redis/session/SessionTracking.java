@@ -164,7 +164,8 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   private void register(CommandQueue queue, PendingCommand command, Reads reads) {
-    // CLIENT CACHING inside a MULTI runs after the commit.
+    // A CLIENT CACHING inside a MULTI runs only after the transaction has committed, so it was not
+    // captured when the EXEC started.
     boolean overrideInMulti = reads.isExec && cachingOverride;
     cachingOverride &= !overrideInMulti;
     JobResult result = command.result;

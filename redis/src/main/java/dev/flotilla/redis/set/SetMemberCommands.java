@@ -31,6 +31,10 @@ import java.util.function.Function;
 public final class SetMemberCommands {
   private SetMemberCommands() {}
 
+  /**
+   * Registers the commands. Each has a syntax, an arity as in Redis, and the positions of its keys
+   * among the arguments, such as {@code FIRST}.
+   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.SET)
@@ -206,6 +210,8 @@ public final class SetMemberCommands {
   private static Reply sscan(CommandContext context, List<ByteString> arguments) {
     CollectionScan scan = new CollectionScan(arguments);
     TreeMembers set = open(context, arguments);
+    // Like Redis, ordered() sorts a small set of integers. The null means that members have no
+    // values.
     return scan.reply(
         set,
         (cursor, count) -> SetReplies.ordered(set.scan(cursor, count)),

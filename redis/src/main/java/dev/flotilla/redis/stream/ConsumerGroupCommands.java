@@ -133,6 +133,7 @@ final class ConsumerGroupCommands {
     ByteString idArgument = arguments.get(4);
     Id id =
         StreamIds.isSymbol(idArgument, '$')
+            // Unlike CREATE, SETID also accepts the bounds - and +. A missing sequence number is 0.
             ? group.header.lastId()
             : StreamIds.parseBound(idArgument, 0);
     group.setPosition(id, options.entriesRead);

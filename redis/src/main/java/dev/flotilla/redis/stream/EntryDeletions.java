@@ -59,7 +59,10 @@ final class EntryDeletions {
   private final CommandContext context;
   private final ByteString key;
   private final TreeStream stream;
+
+  /** Finds the entries that a consumer group has yet to read or acknowledge. Created lazily. */
   private @Nullable GroupReferences references;
+
   private long deleted;
 
   private EntryDeletions(CommandContext context, List<ByteString> arguments) {

@@ -119,6 +119,7 @@ final class GroupReads {
     List<TreeStream.Item> entries =
         group.stream.after(last, count(), replyBuilder.remainingBytes());
     if (group.stream.hasMissingPages() && !options.noAck()) {
+      // Also fetch the pages in which the repeated run will record the entries as pending.
       group.pending.prefetch(consumer, last);
     }
     if (entries.isEmpty()) {
@@ -149,6 +150,7 @@ final class GroupReads {
             new Pending(pending.id(), pending.consumer(), now, pending.deliveries() + 1));
         delivery = Delivery.ENTRIES;
       }
+      // Estimate the reply's size from the requested leaf pages, which may not be loaded yet.
       if (group.stream.requestedLeafBytes() >= remainingBytes) {
         break;
       }

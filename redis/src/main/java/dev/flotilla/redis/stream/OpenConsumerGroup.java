@@ -111,7 +111,8 @@ final class OpenConsumerGroup {
     long read = group.entriesRead();
     Id last = group.lastId();
     if (header.entriesAdded() != 0 && stream.countBelow(last, true) == 0) {
-      // Trimming may have removed entries that were never delivered to the group.
+      // No entry up to the last delivered ID remains, so trimming may have removed entries that
+      // were never delivered to the group.
       read = StreamGroups.UNKNOWN;
     }
     for (TreeStream.Item entry : entries) {

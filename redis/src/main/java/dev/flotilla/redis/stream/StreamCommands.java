@@ -28,8 +28,10 @@ import org.jspecify.annotations.Nullable;
  * fields and values, encoded by {@link PackedStrings}.
  */
 public final class StreamCommands {
+  /** The trimming options. {@link GroupReferences} adds KEEPREF, DELREF and ACKED. */
   private static final String TRIM_SYNTAX =
       "(MAXLEN | MINID) [= | ~] threshold [LIMIT count] " + GroupReferences.SYNTAX;
+
   private static final ByteString AUTO_SEQUENCE_SUFFIX = ByteString.copyFromUtf8("-*");
 
   private StreamCommands() {}
@@ -124,6 +126,7 @@ public final class StreamCommands {
         requested = RequestedId.parse(options.next());
       }
     }
+    // The argument is whether MAXLEN or MINID is required.
     trimming.validate(false);
     List<ByteString> fields = options.rest();
     if (requested == null || fields.isEmpty() || fields.size() % 2 != 0) {

@@ -31,6 +31,7 @@ final class StreamReads {
 
   static void register(CommandTable.Builder table) {
     table
+        // FIRST and STREAMS locate the keys: the first argument, or those after the word STREAMS.
         .add("XLEN key", 2, FIRST, "Counts the entries.", StreamReads::xlen, READONLY, FAST)
         .add(
             "XRANGE key start end [COUNT count]",

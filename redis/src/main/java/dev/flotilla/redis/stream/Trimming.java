@@ -23,12 +23,19 @@ final class Trimming {
 
   private long maxLength = NOT_GIVEN;
   private @Nullable Id minId;
+
+  /**
+   * How to treat entries that consumer groups still reference: KEEPREF leaves them pending, DELREF
+   * drops the references, and ACKED removes only entries that all groups have acknowledged.
+   */
   private @Nullable Policy policy;
+
   private boolean approximate;
   private long limit = NOT_GIVEN;
 
   /** Consumes the next option if it is a trimming option, and returns whether it was. */
   boolean tryParseOption(Options options) {
+    // A keyword matches only if at least the given number of arguments follow it.
     if (options.take("LIMIT", 1)) {
       limit = parseNonNegative(options.next(), "LIMIT");
     } else if (options.take("MAXLEN", 1)) {

@@ -59,6 +59,7 @@ public final class CommonSubsequence {
     fill();
   }
 
+  /** Registers the command. {@code READS_STRINGS} makes the balancer prefetch even large values. */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.STRING)
@@ -103,6 +104,7 @@ public final class CommonSubsequence {
 
   private static ByteString string(CommandContext context, ByteString key) {
     Item item = context.get(key);
+    // knownType() throws if this release does not know the key's type.
     if (item != null && item.knownType() != KeyType.STRING) {
       throw new CommandError("ERR The specified keys must contain string values");
     }

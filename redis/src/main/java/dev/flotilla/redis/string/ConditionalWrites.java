@@ -86,6 +86,7 @@ public final class ConditionalWrites {
     if (item == null) {
       return Reply.ZERO;
     }
+    // knownType() throws if this release does not know the key's type.
     if (item.knownType() != KeyType.STRING) {
       throw new CommandError("ERR Key should be of string type if conditions are specified");
     }

@@ -328,6 +328,7 @@ public final class StringCommands {
   private static Reply mget(CommandContext context, List<ByteString> arguments) {
     List<Reply> values = new ArrayList<>(arguments.size() - 1);
     for (ByteString key : new Options(arguments, 1).rest()) {
+      // The command fails if a key's type is not known, because a later release wrote it.
       Item item = context.get(key);
       values.add(
           item != null && item.knownType() == KeyType.STRING

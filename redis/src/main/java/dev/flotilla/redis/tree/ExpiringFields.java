@@ -209,6 +209,7 @@ final class ExpiringFields {
     if (byDeadline.size() == 0) {
       return null;
     }
+    // If every field has a deadline, the whole key expires with the last one.
     long emptyAt = hasPersistentFields ? 0 : deadlineAt(byDeadline.size() - 1);
     return new FieldExpiry(
         0,

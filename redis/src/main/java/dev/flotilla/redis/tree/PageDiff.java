@@ -15,8 +15,8 @@ public final class PageDiff {
   private static final int SPLICE_OVERHEAD_BYTES = 24;
 
   /**
-   * An encoded page with the boundaries of its entries. Trailing bytes that cannot be parsed count
-   * as one final entry.
+   * An encoded page with the boundaries of its entries, each of which has two length-prefixed
+   * fields: key and value. Trailing bytes that cannot be parsed count as one final entry.
    */
   private static final class EncodedPage {
     final byte[] bytes;

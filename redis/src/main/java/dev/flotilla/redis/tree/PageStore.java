@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  * command is then rerun once the page has been fetched.
  */
 final class PageStore {
+  /** The width of the seeded hash by which a tree can order its elements. */
   static final int HASH_BITS = 53;
 
   /** The size of a hash in a separator key: {@link #HASH_BITS}, rounded up to whole bytes. */
@@ -225,7 +226,9 @@ final class PageStore {
   }
 
   /**
-   * Empties all trees in constant time. The key's Raft group garbage-collects the old parts later.
+   * Empties all of the collection's trees (a stream's consumer groups, for example, are stored
+   * apart from its entries) in constant time. The key's Raft group garbage-collects the old parts
+   * later.
    */
   void clear() {
     for (int i = 0; i < root.rootPages.length; i++) {

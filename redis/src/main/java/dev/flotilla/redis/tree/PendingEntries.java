@@ -12,8 +12,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The pending entries list (PEL) of one consumer group: the stream entries that have been delivered
- * but not acknowledged. One B+tree indexes them by ID, and another by consumer. ID ranges include
- * both ends.
+ * but not acknowledged. Two B+trees, which the stream's groups share, index them by (group number,
+ * ID) and by (group number, consumer number, ID). {@code firstRankOf} counts the keys that sort
+ * before a given prefix. ID ranges include both ends.
  */
 public final class PendingEntries {
   /**
@@ -138,6 +139,7 @@ public final class PendingEntries {
     byte[] rest = new byte[Long.BYTES + width];
     PageBytes.putFixed(rest, 0, Long.BYTES, entry.deliveredAtMillis);
     PageBytes.putFixed(rest, Long.BYTES, width, entry.deliveries);
+    // The value uses the key encoding: the consumer's number, followed by the other bytes.
     return key(rest, entry.consumer);
   }
 

@@ -30,8 +30,9 @@ import org.jspecify.annotations.Nullable;
 public abstract sealed class StoredCollection<T>
     permits TreeList, TreeHash, TreeMembers, TreeZSet, TreeStream {
   /**
-   * The threshold for rebuilding: if a removal deletes more than this many pages and leaves fewer,
-   * the remaining elements are rewritten instead.
+   * The threshold for rebuilding: if a removal would delete more than this many pages and leave
+   * fewer than this many, the collection is cleared and the remaining elements are rewritten
+   * instead.
    */
   private static final int REBUILD_PAGES = 256;
 

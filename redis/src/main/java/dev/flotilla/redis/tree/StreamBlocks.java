@@ -70,6 +70,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
     // ends the loop, and the command is rerun once the page has been fetched.
     do {
       blocks.lastBlockEntries = 0;
+      // Visit the entries in ascending order, until the visitor returns false.
       new TreeWalk(tree, blocks.start, rank + 1, blocks)
           .skipLargerThan(LARGE_ENTRY_BYTES)
           .search(false);

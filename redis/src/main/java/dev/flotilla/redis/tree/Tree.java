@@ -162,7 +162,7 @@ final class Tree {
       } else if (start < to) {
         Page child = child(page, index);
         if (child == null) {
-          // Read ahead as for LPOP, whose repetitions reach the neighbouring leaves.
+          // Read ahead, because repeated removals such as LPOP will reach the neighbouring leaves.
           PagePrefetch.POP.prefetchSiblings(store, page, index);
         } else {
           removeRange(child, Math.max(from, start) - start, Math.min(to, end) - start);
@@ -321,8 +321,8 @@ final class Tree {
       split(newRoot, 0, root, growth, -1);
       root = newRoot;
     }
-    // Collapse a root with a single child, unless that child is a large leaf: every change sends
-    // the whole root.
+    // Collapse a root with a single child, unless that child is a large leaf, because every change
+    // sends the whole root to the cluster.
     while (root.count() == 1
         && (root.height > 1 || (root.height == 1 && root.childBytes(0) <= maxRootLeafBytes))) {
       Page child = peek(root, 0);

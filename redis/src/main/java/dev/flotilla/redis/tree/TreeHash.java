@@ -218,6 +218,8 @@ public final class TreeHash extends StoredCollection<HashField> {
   @Override
   public void save() {
     if (expiring != null && store.hasChanged()) {
+      // The header summarizes the deadlines, including when the whole hash expires if it has no
+      // persistent fields.
       store.root.fieldExpiry = expiring.header(tree.size() > 0);
     }
     super.save();

@@ -132,7 +132,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   /**
    * Returns up to {@code count} entries after an ID, stopping after the leaf with which {@code
-   * maxBytes} is reached.
+   * maxBytes} is reached. A few neighbours of each unloaded leaf are prefetched.
    */
   public List<Item> after(Id id, int count, long maxBytes) {
     long from = countBelow(id, true);

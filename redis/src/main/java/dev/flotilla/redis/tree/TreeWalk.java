@@ -47,6 +47,10 @@ final class TreeWalk {
   private final EntryVisitor visitor;
   private boolean backwards;
   private boolean mayEndEarly;
+
+  /**
+   * How many neighbouring leaves to fetch along with an unloaded leaf at either end of the range.
+   */
   private PagePrefetch prefetch = PagePrefetch.NONE;
 
   /** The byte limit. The traversal ends after the leaf with which it is reached. */

@@ -102,6 +102,8 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
 
   /**
    * Removes a range of ranks, by rebuilding the set from the remaining members if that is cheaper.
+   * {@link PagePrefetch#POP} also fetches the neighbouring leaves, which later removals are likely
+   * to need.
    */
   public void removeRange(long from, long to) {
     long end = Math.min(to, size());

@@ -213,6 +213,7 @@ public interface CommandContext extends KeyView {
    */
   void notifyKeyEvent(ByteString key, KeyEvent event);
 
+  /** Returns a read-only view of this balancer's Pub/Sub subscriptions. */
   Channels channels();
 
   /** Returns whether the client has permission to read a channel. */

@@ -44,6 +44,7 @@ public enum KeyType {
       Elements.SCORED,
       0,
       new TreeSchema(Order.HASH, ANY, exactly(Double.BYTES)),
+      // The members by score. A one-byte value distinguishes a score of -0.0 from 0.0.
       new TreeSchema(Order.KEY, atLeast(Double.BYTES), new Length(0, 1))),
   STREAM(
       ValueType.VALUE_TYPE_STREAM,

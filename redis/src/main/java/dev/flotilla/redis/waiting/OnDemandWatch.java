@@ -55,6 +55,11 @@ public final class OnDemandWatch {
   private final KeyInterval range;
 
   private final Listener listener;
+
+  /**
+   * Wraps the listener's work to catch its failures; {@code run} returns whether the work
+   * succeeded.
+   */
   private final PeriodicTask tickTask;
 
   private @Nullable Reader reader;

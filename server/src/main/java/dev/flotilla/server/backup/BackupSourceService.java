@@ -192,6 +192,7 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
         && status.getCode() != Status.Code.INVALID_ARGUMENT;
   }
 
+  /** Describes an update for the audit log. Retiring removes an unused target from the record. */
   private static String describeLeaseStep(UpdateRecordRequest request) {
     if (request.getStep() == UpdateRecordRequest.Step.STEP_RETIRE) {
       return "retire the backup target " + request.getTarget();

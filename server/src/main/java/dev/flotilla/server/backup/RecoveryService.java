@@ -73,6 +73,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
   private final ScheduledThreadPoolExecutor fileExecutor =
       new ScheduledThreadPoolExecutor(1, Thread.ofPlatform().daemon().name("recovery").factory());
 
+  /** Reports failures to delete idle copies to the process-wide registry of background tasks. */
   private final PeriodicTask expiry = Tasks.PROCESS.named("expire-copies");
 
   private volatile long lastUsedNanos;
@@ -140,6 +141,7 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
     throw new IllegalArgumentException("the group has no slots");
   }
 
+  /** Takes a temporary copy of a replica. A "state only" copy omits the log. */
   @Override
   public void copyReplica(CopyReplicaRequest request, StreamObserver<ReplicaCopy> reply) {
     String caller = NodeServer.caller();

@@ -161,7 +161,8 @@ public record ClusterConfig(
    * @param redisSentinel the Redis Sentinel port
    * @param sentinelMasters the Sentinel master names, or empty for {@code mymaster}
    * @param sentinelAnonymous whether the Sentinel port allows discovery without a token
-   * @param redisLegacyInfo whether INFO reports memory and keys as release 0.5 did
+   * @param redisLegacyInfo whether INFO ignores quotas in its memory figures, counts all sharded
+   *     keys as {@code db0} and announces Redis 7.2, as release 0.5 did
    * @param eventLoops the number of event loops, or null to derive it from the core count
    * @param hostNames the public names that a request's Host header may contain; names in private
    *     domains such as {@code .internal} are always accepted

@@ -71,7 +71,8 @@ public final class ClusterYaml {
   private ClusterYaml() {}
 
   /**
-   * Reads the cluster file and applies the overrides.
+   * Reads the cluster file and applies the overrides (command-line flags and environment
+   * variables).
    *
    * @throws ConfigException if the file is unreadable or invalid; the message names the line, the
    *     key and the expected value

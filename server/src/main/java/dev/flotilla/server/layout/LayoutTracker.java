@@ -35,6 +35,7 @@ public final class LayoutTracker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutTracker.class);
   private static final long DELAY_MILLIS = 1_000;
 
+  /** The state, and its layout merged with the settings of the cluster's configuration file. */
   private record View(Optional<ClusterState> state, CurrentLayout layout) {}
 
   private final ClusterConfig file;
@@ -55,6 +56,7 @@ public final class LayoutTracker implements AutoCloseable {
   /**
    * Creates a tracker that starts from the state cached on disk.
    *
+   * @param file the cluster's configuration file
    * @param stored the result of {@link LayoutFile#read}
    */
   public LayoutTracker(ClusterConfig file, String node, Disk disk, Optional<ClusterState> stored) {

@@ -59,8 +59,8 @@ public final class MetaBootstrap {
             .setLevel(last.featureLevel())
             .setRaiseRevision(
                 RaiseRevision.newBuilder().setRevision(last.revision() + REVISION_MARGIN));
-    // Check first that the group is empty: a starting node may lead the metadata group before it
-    // has read the state, and raising the revision compacts the history.
+    // Check first that the group is empty, because raising the revision would discard an intact
+    // group's history. A starting node may lead an intact group without having read its state yet.
     return commit(ifEmpty())
         .thenCompose(isEmpty ->
             isEmpty

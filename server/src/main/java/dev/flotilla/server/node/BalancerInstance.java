@@ -160,6 +160,7 @@ public final class BalancerInstance implements AutoCloseable {
         .setEtcd(ConfiguredBalancers.advertised(self.etcd()))
         .setRedis(ConfiguredBalancers.advertised(self.redis()))
         .setRedisSentinel(ConfiguredBalancers.advertised(self.redisSentinel()))
+        // The master names that this balancer offers to Redis Sentinel clients.
         .addAllMasters(self.masterNames())
         .build();
   }
@@ -186,9 +187,10 @@ public final class BalancerInstance implements AutoCloseable {
   }
 
   /**
-   * Returns the options of the Redis ports, or null if there are none. With "legacy info", INFO
-   * reports memory and keys as release 0.5 did. "Sentinel anonymous" lets clients without a token
-   * query the Redis Sentinel port.
+   * Returns the options of the Redis ports, or null if there are none. "Legacy info" is a
+   * compatibility setting, with which INFO announces Redis 7.2, counts all keys as {@code db0} and
+   * ignores storage quotas. "Sentinel anonymous" lets clients without a token query the Redis
+   * Sentinel port.
    */
   private static @Nullable RedisOptions redis(
       ClusterConfig config, @Nullable Credentials credentials) {

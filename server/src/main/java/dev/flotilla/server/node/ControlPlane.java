@@ -139,6 +139,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     this.moveListener = moveListener;
     this.faultInjector = faultInjector;
     this.clusterFile = clusterFile;
+    // The directory's "level" holds its recorded versions. Migrated data has release 0.2's format.
     this.isMigrated = directory.level().format() == Levels.V0_2;
     this.node = node;
     this.groups = groups;
@@ -155,6 +156,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     nodes = new AdminNodeCalls(resources.add(new GrpcClusterAdmin(network)));
     serialExecutor = newSerialExecutor(self.name());
     agent =
+        // The "joins" are groups that the node is configured to host without being an initial
+        // member.
         new NodeAgent(this, metaId(), Set.copyOf(self.joins()), store, environment, serialExecutor);
     NodeSpec record =
         FileLayout.nodeSpec(self).toBuilder()

@@ -100,8 +100,8 @@ public final class HostedGroups {
             group.name());
       }
     }
-    // The state has group specs only from the feature level (the cluster-wide format version) of
-    // release 0.2 on.
+    // The cluster state stores each group's desired state (its spec) only from the feature level
+    // (the cluster-wide format version) of release 0.2 on.
     Optional<ClusterState> state =
         layoutTracker.state().filter(found -> found.featureLevel() >= Levels.V0_2);
     List<ReplicaSpec> replicas = new ArrayList<>();
@@ -128,6 +128,7 @@ public final class HostedGroups {
   }
 
   ReplicaSpec specFor(ReplicaPlan.Open replica, ClusterState state) {
+    // Convert the group's kind from its protobuf enum.
     GroupKind kind = Layout.view(GroupLayout.newBuilder().setKind(replica.kind()).build()).kind();
     return spec(
         new ClusterConfig.Group(replica.group(), replica.name(), kind, 0, replica.founders()),

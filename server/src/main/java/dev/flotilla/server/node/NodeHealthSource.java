@@ -146,6 +146,7 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
           collectors.stream().mapToLong(GarbageCollectorMXBean::getCollectionTime).sum());
     }
 
+    /** Returns the time that the node's Raft event loop has spent working. */
     @Override
     public long loopBusyNanos() {
       return metrics.busyNanos.get();

@@ -257,9 +257,10 @@ public final class NodeHttp implements AutoCloseable {
   }
 
   /**
-   * Returns whether the replica was removed from its group. A node started with {@code --join}
-   * keeps such a replica indefinitely. The cluster metadata must confirm the removal, because a new
-   * member also considers itself removed while it replays log entries from before it joined.
+   * Returns whether the replica was removed from its group. A node may keep such a replica
+   * indefinitely, if its {@code --join} option names the group. The cluster metadata must confirm
+   * the removal, because a new member also considers itself removed while it replays log entries
+   * from before it joined.
    */
   private boolean isRemovedFromGroup(ReplicaStatus replica) {
     return replica.getMembershipStatus() == MembershipStatus.MEMBERSHIP_STATUS_REMOVED
@@ -293,6 +294,7 @@ public final class NodeHttp implements AutoCloseable {
     };
   }
 
+  /** Transfers all of this node's leaderships, and records that in the audit log. */
   private Response stepDown(Request request)
       throws ExecutionException, InterruptedException, TimeoutException {
     TransferLeadershipRequest all =

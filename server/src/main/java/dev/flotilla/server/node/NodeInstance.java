@@ -100,6 +100,7 @@ public final class NodeInstance {
       GrpcTransport transport =
           new GrpcTransport(
               self.id(), directory.incarnation(), config.clusterId(), network, directory.level());
+      // MoveBreakpoint lets a test pause a slot migration at a chosen step.
       NodeChaos faults =
           chaos ? new NodeChaos(new PartitionableTransport(transport), new MoveBreakpoint()) : null;
       Optional<ClusterState> stored = LayoutFile.read(self.directory());
@@ -135,6 +136,7 @@ public final class NodeInstance {
       health =
           cleanup.add(
               new NodeHealthSource(self, layoutTracker, node.metrics(), stateMachines, network));
+      // node.budget() is the throttle for the node's background work.
       long reserveBytes = config.tuning().limits().diskReserveBytes();
       backups =
           cleanup.add(
@@ -307,6 +309,7 @@ public final class NodeInstance {
         self.name(),
         config.clusterId(),
         config.grpcAddresses(),
+        // Decides whether idle groups pause their heartbeats.
         QuiescencePolicy.apply(tuning.raft(heapBytes), replicas),
         tuning.wal(),
         tuning.snapshots(),

@@ -51,6 +51,7 @@ record NodeMeters(
     health.addTo(page);
     placement.addTo(page);
     security.bindTo(page.registry());
+    // Exports the failures of the process's periodic tasks.
     TaskMetrics.register(
         Tasks.PROCESS, page.registry().getPrometheusRegistry(), Labels.of("node", page.node()));
     ClusterConfig config = layout.get().config();

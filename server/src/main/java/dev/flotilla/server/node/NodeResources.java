@@ -65,6 +65,7 @@ public record NodeResources(
     // if that fails.
     System.setProperty(
         "io.netty.native.workdir", RocksDbLibrary.load(libraryDirectories).toString());
+    // Derives cache sizes and thread counts from the process's memory and cores.
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
       LOG.info("event=process-sized {} {}", size.describe(), size.describeNode());

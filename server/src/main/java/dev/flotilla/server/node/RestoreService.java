@@ -109,6 +109,7 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
             .filter(sealed -> Seeds.matches(sealed, id))
             .findFirst()
             .orElseThrow(() -> new IllegalArgumentException("the node does not have this state"));
+    // A node without data adopts the seed's generation. With 0, the node keeps its own.
     if (seed.getGeneration() != 0 && !storedVersions.joinGeneration(seed.getGeneration())) {
       throw new IllegalArgumentException("the node has data of another cluster");
     }

@@ -67,9 +67,9 @@ final class StateMachines {
   }
 
   /**
-   * Returns the factory for a group's state machine. The slots and settings initialize a {@code KV}
-   * group that has no state yet. A group that is added to a running cluster owns no slots in the
-   * table.
+   * Returns the factory for a group's state machine. The slots, their epoch (the version of the
+   * assignment) and the settings initialize a {@code KV} group that has no state yet. A group that
+   * is added to a running cluster owns no slots in the table.
    */
   ReplicaSpec.StateMachineFactory factoryFor(
       ClusterConfig.Group group, SlotTable slots, KvSettings settings) {

@@ -141,6 +141,7 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
         .findNode(member.getNode())
         .ifPresent(node -> document.put("http", node.http().advertise().toString()));
     document.put("voter", member.getVoter());
+    // A leaving member is only in the outgoing half of a joint configuration.
     if (member.getLeaving()) {
       document.put("leaving", true);
     }

@@ -34,7 +34,11 @@ import java.util.function.Function;
  */
 final class BackupNodes {
 
-  /** The backup components of one node process. */
+  /**
+   * The backup components of one node process.
+   *
+   * @param checkpoints the state machine checkpoints that are kept on disk while backups read them
+   */
   record Components(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
 
   private final SimulatedControlPlane controlPlane;

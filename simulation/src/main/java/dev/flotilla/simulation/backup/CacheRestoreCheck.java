@@ -85,6 +85,8 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
     layout = new Layout(World.CLUSTER, slots, views, Levels.NEWEST, true);
     groups = machines;
     restores++;
+    // A write counts as a mismatch until the cache returns the right result. A fallback (the cache
+    // asks for an ordinary read instead) therefore fails the check.
     BitSet mismatches = new BitSet();
     for (Write write : writes) {
       mismatches.set(write.number(), !write.isInEtcdKeyspace());

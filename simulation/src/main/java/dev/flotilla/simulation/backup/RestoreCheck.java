@@ -91,7 +91,13 @@ final class RestoreCheck {
   private final @Nullable RedisWorkload redis;
   private final SplittableRandom random;
   private final Map<Integer, ClusterState> initialStates = new TreeMap<>();
+
+  /**
+   * Checks that a balancer that outlives a restore drops its cached records. Null if this run's
+   * balancers cache none.
+   */
   private final @Nullable CacheRestoreCheck cache;
+
   private long nowMicros;
 
   RestoreCheck(
@@ -210,12 +216,14 @@ final class RestoreCheck {
         .hitIf(sharded.stream().anyMatch(it -> it.lockedKeys() > 0), CoverageMark.CUT_WITH_LOCKS);
     ClusterState state = initialStates.computeIfAbsent(count, RestoreCheck::clusterOf);
     nowMicros += MICROS_BETWEEN_RESTORES;
+    // No minimum start index, unchanged expiry times, and a random nonzero generation id.
     Rebuild.Options options =
         new Rebuild.Options(nowMicros, cutMillis, 0, false, random.nextLong() | 1);
     Optional<ByteString> quotas = quotasIn(oldGroups);
     RestoredCluster cluster =
         Rebuild.of(oldGroups, state, options, workspace, ProgressMeter.silent());
-    // Sharded groups have ids below KEYSPACE. The others are etcd-style groups.
+    // Sharded groups have ids below KEYSPACE. Their options assign no slots, because the restored
+    // state already has them. The others are etcd-style groups.
     SortedMap<Integer, StateMachine> machines = new TreeMap<>();
     for (RestoredCluster.Group group : cluster.groups()) {
       machines.put(

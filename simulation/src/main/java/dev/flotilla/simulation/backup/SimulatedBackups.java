@@ -51,8 +51,16 @@ public final class SimulatedBackups {
   private final CommittedLogs logs = new CommittedLogs();
   private final SimulatedSource source;
   private final AgentClock clock;
+
+  /**
+   * An in-memory target that injects faults, and checks that each write leaves the backups
+   * complete.
+   */
   private final CheckedTarget target;
+
+  /** Checks the recovery of a group from a single surviving replica. */
   private final RecoveryCheck recovery;
+
   private final ServiceSettings settings;
   private final SplittableRandom random;
 
@@ -196,6 +204,7 @@ public final class SimulatedBackups {
     }
   }
 
+  /** Starts the agent, whose {@link WriterSession} is its lease on writing to the archive. */
   private void start() throws IOException {
     Archive archive = new Archive(new ObjectStore(target, null), OrderedExecutor.SERIAL);
     tasks =

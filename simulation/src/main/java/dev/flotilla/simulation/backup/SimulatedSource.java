@@ -78,7 +78,10 @@ final class SimulatedSource implements ClusterSource {
 
   private final World world;
   private final SimulatedControlPlane controlPlane;
+
+  /** Supplies the cluster state, which it rebuilds from the metadata group's log. */
   private final MetadataChecker metaChecker;
+
   private final BackupNodes nodes;
   private final SplittableRandom random;
   private final List<TakenCut> cuts = new ArrayList<>();
@@ -99,6 +102,7 @@ final class SimulatedSource implements ClusterSource {
     this.controlPlane = controlPlane;
     this.metaChecker = metaChecker;
     this.nodes = nodes;
+    // The arbitrary id keeps these random numbers independent of the simulation's others.
     this.random = world.randomStream(22_002, 0);
   }
 

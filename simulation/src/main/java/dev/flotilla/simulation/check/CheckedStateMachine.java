@@ -129,6 +129,7 @@ record CheckedStateMachine(
     return machine.tryRollCall(request, minIndex);
   }
 
+  /** Returns why the state machine cannot serve clients, or empty if it can. */
   @Override
   public Optional<String> outOfService() {
     return machine.outOfService();

@@ -77,6 +77,7 @@ public record HealthChecker(World world, NodeConditions conditions) {
       case SYMPTOM_SLOW_FSYNC -> world.coverage().hit(CoverageMark.DEGRADED_FOR_ITS_DISK);
       case SYMPTOM_PROCESS_PAUSES -> world.coverage().hit(CoverageMark.DEGRADED_FOR_PAUSES);
       case SYMPTOM_PACKET_LOSS -> world.coverage().hit(CoverageMark.DEGRADED_FOR_PACKET_LOSS);
+      // Other nodes reach this node, but no balancer does.
       case SYMPTOM_NO_BALANCER -> world.coverage().hit(CoverageMark.DEGRADED_WITHOUT_BALANCERS);
       default -> {}
     }

@@ -87,6 +87,7 @@ final class IntentChecker {
     }
   }
 
+  /** Counts the situations of interest that the simulation has reached. */
   private final CoverageMarks marks;
 
   /** Checks that only a slot's owner serves the slot. */
@@ -144,6 +145,7 @@ final class IntentChecker {
       Header header =
           getOrCreateHeader(
               step, new HeaderId(large.getAttempt().getRandom(), acquired.getSlot()), acquired);
+      // A step without operations creates the primary lock or renews its lease.
       if (large.getOpsCount() == 0) {
         header.leaseUntilMillis = step.clockMillis() + large.getLeaseMillis();
       }
@@ -305,6 +307,10 @@ final class IntentChecker {
     }
   }
 
+  /**
+   * Returns whether the slot has committed intents left to apply, so that the commit decision must
+   * not be deleted yet.
+   */
   boolean needsDecision(Attempt attempt, int slot) {
     Header header = header(attempt, slot);
     return header != null && header.isCommitted;

@@ -195,6 +195,7 @@ public final class InvariantChecker implements RunObserver {
         }
         check(host, group, view);
         if (thread.equals(Host.LOOP)) {
+          // A leader must step down when no quorum responds (CheckQuorum).
           replica.quorumContact.check(view.status());
           replica.heartbeatRounds.checkLease(host.id(), view.status(), host.clock().nanoTime());
         }
@@ -242,6 +243,7 @@ public final class InvariantChecker implements RunObserver {
     boolean isLeader = status.role() == Role.LEADER;
     logs(group).check(node, view, index -> replica.durability.onTruncatedAfter(index, view));
     checksums.check(node, group, status);
+    // Balancers with a read cache validate it by roll calls, which must reflect this commit.
     StateMachine machine = isLeader && world.hasReadCaches() ? host.stateMachine(group) : null;
     if (machine != null) {
       rollCalls.recordCommit(group, machine.applied().index(), status.term());
@@ -367,6 +369,7 @@ public final class InvariantChecker implements RunObserver {
 
   @Override
   public void onReceive(Host host, MessageBatch batch) {
+    // A keep-alive replaces the heartbeats of idle (quiescent) groups.
     marks.hitIf(batch.getKeepAlive(), CoverageMark.GROUP_QUIESCENT);
     for (RaftMessage message : batch.getMessagesList()) {
       ReplicaChecks replica = replica(host.id(), message.getGroup());

@@ -72,6 +72,7 @@ public final class KvCommandChecker implements CommandChecker {
         checkEviction(
             entry.index(), quotaCommand.getEvict(), parse(QuotaResult.parser(), results.get(i)));
       } else if (!entry.fromClients() && command.getOpCase() == Command.OpCase.OP_NOT_SET) {
+        // A step of a move is another message type, which parses as a Command without an operation.
         slotOwnership.checkMoveStep(
             group,
             entry.index(),
@@ -85,8 +86,9 @@ public final class KvCommandChecker implements CommandChecker {
 
   /**
    * Checks that a storage quota evicted only eligible keys, and applies the checks for a delete to
-   * each. The result has the revision of each candidate's (victim's) delete, or 0 if the key was
-   * kept.
+   * each. The simulated quotas may evict only under {@code CACHE_PREFIX}, and under {@code
+   * VOLATILE_PREFIX}, where all keys have a TTL. The result has the revision of each candidate's
+   * (victim's) delete, or 0 if the key was kept.
    */
   private void checkEviction(long index, Evict evict, QuotaResult result) {
     for (int i = 0; i < result.getDeletesCount(); i++) {
@@ -314,8 +316,8 @@ public final class KvCommandChecker implements CommandChecker {
     int slot = Slots.of(key.toByteArray());
     slotOwnership.checkResponse(group, index, slot, response.getStatus());
     // Access times are recorded to check that a slot's new group never serves it at an earlier time
-    // than its old group did. Keys with this prefix are exempt, because the simulated clients also
-    // read them with stale reads.
+    // than its old group did. The keys whose changes the history records (CHECKED_PREFIX) are
+    // exempt, because the simulated clients also read them with stale reads.
     if (!key.startsWith(KeyHistory.CHECKED_PREFIX)
         && slotOwnership.servedAt(group, index).slots().get(slot)) {
       slotOwnership.recordAccess(slot, response.getClockMillis());

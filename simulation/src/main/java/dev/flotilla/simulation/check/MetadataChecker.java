@@ -36,6 +36,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MetadataChecker implements CommandChecker {
   private final CoverageMarks marks;
+
+  /** The metadata group's keys, with their values and revisions. */
   private final SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
 
   /** The last record of every move that has begun, by id. */
@@ -204,6 +206,7 @@ public final class MetadataChecker implements CommandChecker {
             require(isRemoved(id), "the id of a group is used once", "g" + id, after);
           } else if (isRemoved(id)) {
             marks.hit(
+                // Only groups that have taken part in a move are listed.
                 after.slots().groupEpochs().containsKey(id)
                     ? CoverageMark.GROUP_REMOVED
                     : CoverageMark.EMPTY_GROUP_REMOVED);

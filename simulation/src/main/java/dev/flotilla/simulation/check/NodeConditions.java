@@ -75,6 +75,7 @@ public final class NodeConditions {
       }
     }
     samples.add(sample);
+    // Runs the callback, and records any invariant violation that it throws.
     world.check(afterEachSample);
     world.timeline().after(SAMPLE_NANOS, () -> start(afterEachSample));
   }

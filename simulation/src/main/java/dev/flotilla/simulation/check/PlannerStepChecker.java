@@ -67,7 +67,13 @@ public final class PlannerStepChecker {
   }
 
   private final World world;
+
+  /**
+   * The history of the nodes' true conditions. A {@code MAYBE_} condition holds during any fault
+   * that could have the effect; "unreported" means that the node's reports are late or missing.
+   */
   private final NodeConditions conditions;
+
   private final VoterChecker voters;
 
   /** The most recently started leadership transfer of each group. */
@@ -124,7 +130,10 @@ public final class PlannerStepChecker {
     }
   }
 
-  /** Records a step, and checks the safety limits that apply to every kind of step. */
+  /**
+   * Records a step, and checks the safety limits that apply to every kind of step. A coverage mark
+   * counts a situation that simulation runs should reach.
+   */
   private StartedStep checkCommonLimits(StartedStep step, ClusterState state) {
     stepCount++;
     world.trace().message(0, step.toString());

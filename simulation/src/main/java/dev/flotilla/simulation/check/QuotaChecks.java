@@ -97,6 +97,7 @@ public final class QuotaChecks {
    */
   public static void requireCountedAfterRestore(
       List<Quota> quotas, long revision, Collection<StateMachine> groups) {
+    // Exact sizes include the Redis stream entries that release 0.5 did not count.
     SetQuotas.Builder rules = SetQuotas.newBuilder().setRevision(revision);
     quotas.forEach(quota ->
         rules

@@ -555,6 +555,7 @@ final class RaftLogChecker {
                 node,
                 // The replica's random id, which changes when its data is lost.
                 shadow.status.incarnation(),
+                // Whether the replica is a member, or is joining, replaced or removed.
                 shadow.status.membershipStatus(),
                 shadow.status.membership(),
                 shadow.termAt(shadow.lastIndex()),

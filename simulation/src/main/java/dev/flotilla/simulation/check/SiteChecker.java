@@ -100,6 +100,7 @@ public final class SiteChecker {
         });
   }
 
+  /** Checks the group's voters once its membership is settled (committed, and not joint). */
   private void checkVoters(int group) {
     CoreStatus leader = world.leaderStatus(group);
     Voters before = voters.get(group);

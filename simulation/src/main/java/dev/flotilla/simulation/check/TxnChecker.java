@@ -295,6 +295,10 @@ public final class TxnChecker {
     }
   }
 
+  /**
+   * Returns the results of the Commit's own operations. With {@code KEEP_RESULTS}, the response
+   * covers the whole transaction, and the part's positions are indexes into it.
+   */
   private static List<CommandResult> primaryGroupResults(Commit commit, CommandResult response) {
     Part part = commit.getPart();
     return commit.getKeep() != Keep.KEEP_RESULTS || part.getPositionsCount() == 0
@@ -365,6 +369,7 @@ public final class TxnChecker {
       }
       for (KeyEffect key : lock.keys) {
         if (key.change() != null) {
+          // Reads must see the write from here on; watches see it only after Resolve.
           history.addCommitted(key.change());
         }
       }
@@ -438,6 +443,7 @@ public final class TxnChecker {
     if (!hasDecision) {
       intents.checkAbort(step, attempt);
     }
+    // A large transaction is not aborted while its coordinator's lease is valid.
     if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) {
       return;
     }

@@ -175,6 +175,7 @@ public final class Operator {
     setPlacementSetting(key, defaultValue(key));
   }
 
+  /** Returns the value with which simulated clusters start. */
   private static String defaultValue(String key) {
     return Objects.requireNonNull(PlacementLimits.PLACEMENT.all().get(key));
   }

@@ -44,7 +44,10 @@ public final class SimulatedControlPlane {
   private final World world;
   private final MetadataChecker metaChecker;
   private final InitialClusterState initialState;
+
+  /** Drops, delays and replays the steps of moves, and triggers faults at chosen steps. */
   private final StepInterceptor stepInterceptor;
+
   private final Operator operator;
   private final @Nullable SimulatedPlacement placement;
   private final Map<Integer, SimulatedNodeControl> nodes = new TreeMap<>();
@@ -75,6 +78,7 @@ public final class SimulatedControlPlane {
             topology.ringGroups(),
             settings,
             IntStream.rangeClosed(1, topology.initialNodes()).mapToObj(this::node).toList());
+    // The arbitrary id selects an independent random generator.
     this.moveSettings = moveSettings(world.randomStream(21_001, 0));
     this.stepInterceptor = new StepInterceptor(world, metaChecker);
     this.operator = new Operator(world, metaChecker, this::nodeCalls);

@@ -178,6 +178,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
 
   @Override
   public CompletableFuture<NodeStatus> status() {
+    // The argument omits the checksums of the replicas' state.
     return runtime.status(false);
   }
 
@@ -218,6 +219,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
 
   @Override
   public ClusterDriver newDriver() {
+    // The interceptor injects faults into the steps of slot migrations.
     StepInterceptor interceptor = controlPlane.stepInterceptor();
     SimulatedPlacement placement = controlPlane.placement();
     return new ClusterDriver(

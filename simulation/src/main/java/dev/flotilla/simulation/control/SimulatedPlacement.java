@@ -149,6 +149,8 @@ public final class SimulatedPlacement {
     for (Host host : world.hosts()) {
       // The node's stored health record, which a healthy node must not have.
       HealthMark nodeHealth = state.healthMarks().get(host.id());
+      // A node without an address has not registered, or has been removed and is listed only in
+      // nodes().
       if (!state.addresses().containsKey(host.id())) {
         if (host.isUp() && !state.nodes().containsKey(host.id())) {
           unmet.add("n" + host.id() + " has not registered");
@@ -173,8 +175,9 @@ public final class SimulatedPlacement {
   }
 
   /**
-   * Checks that the planner has stayed at its fixed point. Must be called more than one cooldown
-   * period (the time for which balancing leaves a changed group alone) after convergence.
+   * Checks that the planner has stayed at its fixed point, and records whether the nodes' replica
+   * and leader counts each differ by at most one. Must be called more than one cooldown period (the
+   * time for which balancing leaves a changed group alone) after convergence.
    */
   void checkAfterConvergence() {
     ClusterState state = Objects.requireNonNull(metaChecker.state());

@@ -70,6 +70,7 @@ public final class StepInterceptor {
   StepInterceptor(World world, MetadataChecker metaChecker) {
     this.world = world;
     this.metaChecker = metaChecker;
+    // The numbers are an arbitrary id that selects an independent random stream.
     this.random = world.randomStream(21_000, 0);
   }
 
@@ -238,6 +239,7 @@ public final class StepInterceptor {
 
   private <T> CompletableFuture<T> failAsLost() {
     world.coverage().hit(CoverageMark.STEP_DROPPED);
+    // The flag marks the request's outcome as unknown.
     return CompletableFuture.failedFuture(new MetaException(true, "no answer"));
   }
 

@@ -58,6 +58,7 @@ public final class ControlFaults {
   }
 
   void inject(Fault fault, Host host, Nemesis nemesis) {
+    // The operator is the simulated administrator, who requests topology changes.
     Operator operator = controlPlane.operator();
     if (fault.kind().needsTransactions()) {
       Objects.requireNonNull(transactions).inject(fault, nemesis);
@@ -145,6 +146,7 @@ public final class ControlFaults {
                   case META -> CoverageMark.META_LEADER_HIT_AT_STEP;
                 });
         Kind kind = fault.kind() == Kind.KILL_AT_STEP ? Kind.KILL : Kind.ISOLATE;
+        // Node 0 stands for the group's current leader.
         nemesis.inject(new Fault(kind, fault.atMillis(), fault.forMillis(), 0, group, 0));
       }
     }

@@ -81,7 +81,7 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
      */
     TRANSFER,
 
-    // The kinds below need a cluster with a control plane.
+    // The kinds below need the control plane: the metadata group and its driver.
     /**
      * An operator adds a group of the sharded store. An odd amount instead cancels a group's
      * pending removal, if there is one.

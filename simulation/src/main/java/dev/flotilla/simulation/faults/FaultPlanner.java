@@ -149,7 +149,8 @@ public record FaultPlanner(
     int node = random.nextBoolean() ? 1 : 1 + random.nextInt(topology.zones());
     Kind loss = random.nextBoolean() ? Kind.SITE_CUT : Kind.SITE_DEATH;
     faults.add(new Fault(loss, at, 500 + random.nextInt(toMillis - at - 500), node, 1, 0));
-    // Start a slot migration shortly before the site fails.
+    // Start a slot migration shortly before the site fails. The amount is even, because an odd one
+    // makes ADD_GROUP cancel a pending removal instead.
     Kind change = random.nextBoolean() ? Kind.ADD_GROUP : Kind.REMOVE_GROUP;
     faults.add(new Fault(change, at - random.nextInt(2_000), 0, 0, 0, 2 * random.nextInt(50)));
     faults.sort(Comparator.comparingInt(Fault::atMillis));
@@ -166,7 +167,7 @@ public record FaultPlanner(
   private Fault generate(Kind kind) {
     int at = fromMillis + random.nextInt(toMillis - fromMillis);
     int group = pick(topology.groups().keySet());
-    // One in three faults hits a leader, because that has the larger effect.
+    // One in three faults hits the group's leader (node 0), because that has the larger effect.
     int node = random.nextInt(3) == 0 ? 0 : 1 + random.nextInt(topology.nodes());
     int duration =
         switch (kind) {
@@ -187,6 +188,7 @@ public record FaultPlanner(
           case POWER_LOSS, ONE_WAY, DRAIN_NODE, MAINTENANCE -> random.nextInt(2);
           // The number of disk modifications until the power fails.
           case POWER_CUT_INSIDE -> 1 + random.nextInt(40);
+          // BRIDGE is a partition in which one node still reaches both sides.
           case PARTITION, BRIDGE -> random.nextInt(1 << topology.nodes() + topology.balancers());
           case STRAND -> random.nextInt(topology.balancers());
           case FLAPPING -> 20 + random.nextInt(400);
@@ -202,6 +204,7 @@ public record FaultPlanner(
           case CLOCK_SKEW -> random.nextInt(-400, 400);
           case PACKET_LOSS -> 3 + random.nextInt(10);
           case ALL_DISKS_SLOW -> 110 + random.nextInt(60);
+          // The delay of a node's status reports, in milliseconds.
           case LATE_REPORTS -> 100 + random.nextInt(2_000);
           // The percentage of the disk that other programs use.
           case CROWDED_DISK -> 70 + random.nextInt(25);

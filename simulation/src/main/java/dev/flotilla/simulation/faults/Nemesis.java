@@ -138,6 +138,7 @@ public final class Nemesis {
         afterDuration(fault, () -> host.setFreeBytes(-1));
       }
       case WIPE -> damage(fault, host, host::wipe);
+      // The amount seeds the random choice of the bit.
       case BIT_ROT ->
           damage(fault, host, () -> host.flipBit(world.random().longAt(fault.amount(), 3)));
       case WALL_JUMP -> host.clock().shiftWallClock(fault.amount() * 1_000L);

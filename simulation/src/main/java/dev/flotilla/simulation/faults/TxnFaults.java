@@ -66,6 +66,7 @@ public final class TxnFaults implements RequestFilter {
     this.controlPlane = controlPlane;
     this.world = world;
     this.staleSteps = new StaleSteps(world, this::deliverLate);
+    // The numbers are an arbitrary id that selects an independent random stream.
     this.random = world.randomStream(24_000, 0);
   }
 
@@ -113,6 +114,7 @@ public final class TxnFaults implements RequestFilter {
     disksBelowReserve = false;
     faultPercent = 0;
     armed.clear();
+    // A duration of 0 ends any current suspension.
     world.balancers().forEach(balancer -> balancer.process().suspend(0));
   }
 

@@ -247,8 +247,8 @@ final class FieldExpiryClients {
         Get.newBuilder()
             .setKey(RedisKeys.of(0, ByteString.copyFromUtf8(key)))
             .setMaxValueBytes(FieldExpiry.ROOT_LIMIT_BYTES);
-    // knowsTypes lets the Get return a collection's root record. queryOwn runs it as a
-    // node-internal query.
+    // A hash's value is its B+tree root, which starts with a FieldExpiry header if fields have
+    // TTLs. Only a Get with knowsTypes returns such a value. queryOwn runs a node-internal query.
     Query query = Query.newBuilder().setGet(get).setKnowsTypes(true).build();
     QueryResult found =
         Protobufs.parse(QueryResult.parser(), leader.queryOwn(query.toByteArray(), 0));

@@ -80,6 +80,7 @@ final class LargeJobClients {
   void checkStored(Collection<StateMachine> groups, String where) {
     for (Map.Entry<String, Integer> job : databases.entrySet()) {
       String prefix = job.getKey();
+      // Reads the keys directly from the state machines. An absent key has no elements.
       StoredTrees stored = new StoredTrees(groups, job.getValue(), where);
       if (IntStream.range(0, KEYS)
               .mapToObj(i -> stored.elements(prefix + i).size())

@@ -422,6 +422,10 @@ final class RedisStepGenerator {
     return new RedisStep(Kind.PLAIN_READ, List.of(line), reply, keys);
   }
 
+  /**
+   * Returns a step that may write. {@code certainlyWritten} lists keys that it writes whatever
+   * their state.
+   */
   private static RedisStep write(
       String line, Function<RedisModel, @Nullable Object> effect, String... certainlyWritten) {
     return new RedisStep(Kind.WRITE, List.of(line), effect, List.of(certainlyWritten));

@@ -67,6 +67,7 @@ public final class RedisWorkload {
     this.world = world;
     this.random = random;
     this.generator = new RedisStepGenerator(random.split());
+    // The arbitrary ids select independent random generators.
     this.counters =
         new CounterSessions(
             world,
@@ -137,7 +138,10 @@ public final class RedisWorkload {
     counters.begin();
   }
 
-  /** Makes the {@link ListeningSessions} subscribe, read or publish. */
+  /**
+   * Makes the {@link ListeningSessions}, which check Pub/Sub, keyspace notifications and CLIENT
+   * TRACKING, subscribe, read or publish.
+   */
   public void runListenerOperation() {
     refreshPorts();
     listeners.begin();

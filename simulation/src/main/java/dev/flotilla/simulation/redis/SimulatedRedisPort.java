@@ -71,7 +71,9 @@ final class SimulatedRedisPort {
     LARGE_WITHOUT_FAULTS
   }
 
+  /** The balancer's simulated process, with its connections and timers. */
   final RouterProcess process;
+
   private final boolean hasFaults;
   private final World world;
   private final RedisEngine engine;

@@ -110,6 +110,7 @@ final class StoredTrees implements KeyView {
     }
     for (StreamGroups.Group group : stream.groups().all()) {
       String groupName = group.name().toStringUtf8();
+      // The sequence number from which the consumer group reads next.
       copy.setNext(groupName, group.lastId().millis() == 0 ? 0 : group.lastId().sequence() + 1);
       PendingEntries pending = stream.groups().pending(group);
       long owned = 0;

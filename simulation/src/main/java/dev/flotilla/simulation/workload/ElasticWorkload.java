@@ -83,6 +83,8 @@ public final class ElasticWorkload extends Workload {
     clients.addAll(mvccWorkload.clients());
     clients.add(new ListClient(world, plan, kvWorkload, random.split()));
     clients.add(new LegacyListClient(world, plan, kvWorkload.keyHistory, random.split()));
+    // Reads from either side of a move, to check that no group exposes slots that it does not
+    // serve.
     clients.add(new MisroutedReader(world, plan, metaChecker, random.split()));
     clients.add(new LateRetryClient(world, plan, random.split()));
     watchers.addAll(mvccWorkload.watchers);
@@ -127,6 +129,8 @@ public final class ElasticWorkload extends Workload {
     for (int i = 0; i < plan.clients() + EXTRA_REDIS_CLIENTS; i++) {
       addRepeatingClient(workload::begin, plan, random.split());
     }
+    // If the balancers cache records, these clients increment and read counters to detect stale
+    // reads.
     for (int i = 0; i < EXTRA_REDIS_CLIENTS && world.hasReadCaches(); i++) {
       addRepeatingClient(
           workload::runCounterOperation, KvWorkload.FAST_CLIENT_PLAN, random.split());

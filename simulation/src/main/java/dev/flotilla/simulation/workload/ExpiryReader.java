@@ -17,14 +17,15 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated client that writes one short-lived key at a time and reads it until it expires, with
- * cached ({@link CheckedLookup}) and uncached reads through all balancers. No read may see the key
- * in an earlier {@link Stage} than a previously completed read did.
+ * A simulated client that writes one short-lived key at a time and reads it through all balancers
+ * until it expires. Reads go either to the leader or, with a {@link CheckedLookup}, only to the
+ * balancer's linearizable read cache. No read may see the key in an earlier {@link Stage} than a
+ * previously completed read did.
  */
 final class ExpiryReader extends SequentialClient {
   /**
-   * A timeout so short that the balancer's router (its client for the groups) skips the cache and
-   * reads from the leader.
+   * Forces a read from the leader. With a timeout below 500 ms, the balancer's router (its client
+   * for the groups) skips the cache, whose freshness check may stall.
    */
   private static final CallOptions UNCACHED = new CallOptions(400_000_000, null);
 

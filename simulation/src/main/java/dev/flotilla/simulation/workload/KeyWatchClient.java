@@ -73,6 +73,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
             loop,
             CallOptions.DEFAULT);
     world.coverage().hitIf(position.isPresent(), CoverageMark.WATCH_RESUMED);
+    // The history records only the keys with this prefix.
     KeyWatch watch = watches.watch(KeyInterval.ofPrefix(KeyHistory.CHECKED_PREFIX), position, this);
     watch.start();
     poll(

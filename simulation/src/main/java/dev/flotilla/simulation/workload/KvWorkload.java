@@ -39,7 +39,8 @@ public final class KvWorkload extends Workload {
 
   /**
    * The parameters of clients that barely pause, so that they hit the short windows in which a
-   * balancer's read cache could be wrong.
+   * balancer's read cache could be wrong. Sequence numbers and the session window serve to
+   * deduplicate retried writes.
    */
   static final WorkloadPlan FAST_CLIENT_PLAN =
       new WorkloadPlan(
@@ -54,6 +55,7 @@ public final class KvWorkload extends Workload {
           /* expiringPercent= */ 0,
           /* sessionWindow= */ 1);
 
+  /** The prefix of the keys whose changes are recorded. These keys never expire. */
   private static final ByteString WATCHED_PREFIX = KeyHistory.CHECKED_PREFIX;
 
   final KeyHistory keyHistory = new KeyHistory();
@@ -151,6 +153,7 @@ public final class KvWorkload extends Workload {
     for (int i = 0; i < CACHE_READERS; i++) {
       readers.add(new CacheReader(world, FAST_CLIENT_PLAN, this, random.split()));
     }
+    // This client writes short-lived keys, and reads each until it expires.
     readers.add(new ExpiryReader(world, FAST_CLIENT_PLAN, this::latestEntryMillis, random.split()));
     return readers;
   }
@@ -180,6 +183,10 @@ public final class KvWorkload extends Workload {
     return progress;
   }
 
+  /**
+   * Reads the keys from {@code number} on through a balancer's router (its client for the groups).
+   * Stops at a key whose recorded history has reached its length limit.
+   */
   private void finalReadFrom(int number) {
     if (number >= plan.keys() || recorder.remainingCapacity(Operations.key(number)) <= 0) {
       return;

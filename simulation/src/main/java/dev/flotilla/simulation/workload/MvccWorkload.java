@@ -34,6 +34,7 @@ public final class MvccWorkload extends Workload {
   public MvccWorkload(World world, WorkloadPlan plan, List<Integer> groups) {
     super(world);
     groups.forEach(group -> checkers.put(group, new MvccCommandChecker(group, world.coverage())));
+    // The highest log index and revision acknowledged to any client, by group.
     Map<Integer, MvccClient.HighWatermark> watermarks = new TreeMap<>();
     for (int i = 0; i < plan.clients() + groups.size(); i++) {
       int group = groups.get(i % groups.size());
@@ -129,6 +130,7 @@ public final class MvccWorkload extends Workload {
 
   @Override
   public int checkHistory() {
+    // Operations are checked against the model as they complete, so this only counts them.
     return clients.stream().mapToInt(MvccClient::completedCount).sum();
   }
 }

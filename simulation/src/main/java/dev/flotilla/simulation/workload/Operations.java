@@ -114,6 +114,7 @@ final class Operations {
     if (random.nextInt(5) == 0) {
       return new Operation(
           key,
+          // The last argument requests the deleted value.
           KeyWrites.delete(bytes(key), precondition(condition), valueCounter % 2 == 0),
           new Action.Delete(condition));
     }

@@ -43,6 +43,10 @@ final class QuotaClient extends SequentialClient {
   /** The prefixes that sort immediately before and after the cache prefix. */
   private static final List<String> ADJACENT_PREFIXES = List.of("cache.", "cache0");
 
+  /**
+   * The quotas to set. The last three cover other clients' keys, such as those whose history of
+   * changes is checked ({@code CHECKED_PREFIX}).
+   */
   private static final List<Quota> QUOTAS =
       List.of(
           quota(QuotaChecks.CACHE_PREFIX, 1_500).setEvicts(true).build(),
@@ -67,6 +71,7 @@ final class QuotaClient extends SequentialClient {
 
   QuotaClient(
       World world, WorkloadPlan plan, MetadataChecker metaChecker, Consumer<Quota> setQuota) {
+    // The arbitrary number selects an independent random stream.
     super(world, plan, world.randomStream(26_000, 0));
     this.metaChecker = metaChecker;
     this.setQuota = setQuota;
@@ -122,6 +127,7 @@ final class QuotaClient extends SequentialClient {
         setQuota.accept(quota);
       }
     } else if (random.nextInt(60) == 0) {
+      // Setting a quota without a limit removes it.
       setQuota.accept(quota.toBuilder().clearBytes().build());
     }
   }

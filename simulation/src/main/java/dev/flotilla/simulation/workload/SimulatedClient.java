@@ -107,6 +107,7 @@ final class SimulatedClient extends SequentialClient {
       seq = reuse ? seq : seq + 1;
       identity = new CallerIdentity(clientIdHigh, clientIdLow, seq, Math.min(ackedBelow, seq));
     }
+    // Keys with a TTL are left out of the checked history.
     Recorder.Pending pending =
         operation.isRecorded() ? historyRecorder.begin(operation.key(), operation.action()) : null;
     attempt(
@@ -115,6 +116,12 @@ final class SimulatedClient extends SequentialClient {
         1);
   }
 
+  /**
+   * An operation in progress.
+   *
+   * @param newestAtStart the key's newest acknowledged revision and term when the operation began,
+   *     which a read must not fall behind
+   */
   private record Call(
       Operations.Operation operation,
       @Nullable CallerIdentity identity,

@@ -68,6 +68,8 @@ final class TxnCaller {
   }
 
   void send(KvRequest request, Consumer<Result> done) {
+    // The id fills both halves of the 128-bit client id, and the 0 acknowledges no earlier
+    // response.
     CallerIdentity identity =
         assignsOwnSeq && request.isWrite() ? new CallerIdentity(id, id, ++seq, 0) : null;
     Call call = new Call(request, identity, done);
@@ -146,6 +148,10 @@ final class TxnCaller {
       }
     }
 
+    /**
+     * Returns what all responses to the request must share. An outcome-only transaction stores no
+     * results, so a retry gets none.
+     */
     private Object comparableContent(KvAnswer response) {
       return switch (response) {
         case KvAnswer.Committed _ when request instanceof KvRequest.Txn txn && txn.outcomeOnly() ->

@@ -53,7 +53,10 @@ public final class WriteChain {
 
   private final World world;
   private final SplittableRandom random;
+
+  /** Sends requests to the MVCC group, each with a maximum number of attempts. */
   private final GroupRequests keyspace;
+
   private final List<Write> writes = new ArrayList<>();
   private BiConsumer<Write, Integer> onAcked = (_, _) -> {};
   private long fullSpeedUntilNanos;

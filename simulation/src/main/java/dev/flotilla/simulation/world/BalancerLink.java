@@ -62,6 +62,7 @@ final class BalancerLink implements NodeChannel {
       long minIndex,
       int timeoutMillis,
       Consumer<Reply> onReply) {
+    // Roll calls are logged only in runs that give every balancer a read cache.
     boolean isLogged =
         consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL && world.hasReadCaches();
     sendThroughFilter(

@@ -68,6 +68,7 @@ public enum CoverageMark {
   // Requests. A session stores a client's responses by sequence number, to deduplicate retries.
   REDIRECTED,
   RETRIED,
+  /** A client did not learn whether its command took effect. */
   COMMAND_UNKNOWN,
   COMMAND_REFUSED,
   LEADERSHIP_LOST_WITH_COMMANDS_OPEN,
@@ -114,6 +115,7 @@ public enum CoverageMark {
   WEIGHT_CHANGED,
   /** A group that was being removed became active again. */
   REMOVAL_REVERSED,
+  /** An operator's change to the groups or nodes was rejected. */
   CHANGE_REFUSED,
   NODE_REMOVED,
   META_REPLICA_MOVED,
@@ -222,6 +224,7 @@ public enum CoverageMark {
   // names the step at which the coordinator crashed.
   TXN_IN_ONE_GROUP,
   TXN_DECIDED,
+  /** A Commit recorded a failed Prepare as the transaction's result. */
   FAILURE_OF_PREPARE_STORED,
   COMMIT_ANSWERED_FROM_SESSION,
   /** A retried transaction got the stored response of an earlier attempt. */
@@ -255,6 +258,7 @@ public enum CoverageMark {
   DIED_AT_RESOLVE,
   DIED_AT_FORGET,
   DIED_AT_ABORT,
+  /** The coordinator crashed at a read-only transaction's read of one group. */
   DIED_AT_SNAPSHOT,
   ATTEMPT_ENDED_ON_FULL_DISK,
   TXN_STEP_MET_MOVE,
@@ -269,6 +273,7 @@ public enum CoverageMark {
   // page of a collection's B+tree.
   REDIS_CONFLICT,
   REDIS_YIELDED_TO_CLAIM,
+  /** A group rejected a batch of Redis commands, which was retried in smaller batches. */
   REDIS_BATCH_SPLIT,
   REDIS_TIMEOUT,
   REDIS_REFUSED,
@@ -289,6 +294,7 @@ public enum CoverageMark {
   LARGE_COMMIT_REFUSED_AFTER_RESTORE,
   LARGE_JOB_FINISHED_UNDER_WRITES,
   YOUNGER_ATTEMPT_DIED,
+  /** A large transaction began to wait for a key's lock. */
   INTENT_QUEUED,
   WRITE_MET_INTENT,
   /** A key's TTL elapsed while a large transaction was removing that TTL. */

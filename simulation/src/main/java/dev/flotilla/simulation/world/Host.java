@@ -68,8 +68,8 @@ public final class Host {
   private final HostHealthFaults healthFaults = new HostHealthFaults();
 
   /**
-   * The roll calls (the balancers' quorum checks for cached reads) that wait to be delivered during
-   * a pass.
+   * Roll calls (the quorum checks that validate a balancer's read cache), held back so that they
+   * arrive in the middle of a pass, as they can on a real node's network threads.
    */
   final DelayedRollCalls delayedRollCalls;
 
@@ -190,7 +190,7 @@ public final class Host {
     return router;
   }
 
-  /** Returns the router, or null if the node is down or the cluster has no control plane. */
+  /** Returns the router, or null if the node is down or the cluster has no metadata group. */
   public @Nullable RouterProcess router() {
     return router;
   }
@@ -271,8 +271,8 @@ public final class Host {
   }
 
   /**
-   * Reports the members of the groups that this node leads, as a real node does to the metadata
-   * group.
+   * Reports the committed, non-joint ("settled") memberships of the groups that this node leads, as
+   * a real node does to the metadata group.
    */
   void reportMembers(BiConsumer<Integer, Members> listener) {
     if (process != null) {

@@ -194,7 +194,11 @@ public final class RouterProcess implements Executor {
     return cache;
   }
 
-  /** Creates an additional cache for the event loop on which the given timer runs its tasks. */
+  /**
+   * Creates an additional cache for the event loop on which the given timer runs its tasks. In a
+   * run that tests the caches ({@link World#hasReadCaches}), the cache is sometimes given the wrong
+   * leader, which must not make its reads incorrect.
+   */
   public RollCalls newCache(RouterEnvironment.Timer loop) {
     IntFunction<GroupView.@Nullable Leader> leaders =
         world.hasReadCaches()

@@ -38,7 +38,9 @@ public final class SimulatedNetwork {
   /** The packet loss of each endpoint. */
   private final Map<Integer, Integer> packetLossPercent = new TreeMap<>();
 
+  /** Records which notable situations have occurred in this run. */
   private final CoverageMarks coverage;
+
   private final InterSiteLinks interSiteLinks;
   private LinkConditions conditions = LinkConditions.RELIABLE;
   private boolean healed;

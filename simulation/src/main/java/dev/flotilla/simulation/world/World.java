@@ -82,6 +82,8 @@ public final class World {
     Topology topology = plan.topology();
     topology.groups().forEach((group, nodes) -> nodesByGroup.put(group, new TreeSet<>(nodes)));
     for (int id = 1; id <= topology.nodes(); id++) {
+      // Each host's clock gets a random origin and drift. The constants only keep the two random
+      // numbers independent.
       long origin = DeterministicRandom.below(random.longAt(id, -1), 1L << 50);
       long maxDrift = plan.driftPerMillion();
       long drift = DeterministicRandom.below(random.longAt(77, id), 2 * maxDrift + 1) - maxDrift;
@@ -251,6 +253,7 @@ public final class World {
     return hasReadCaches && overlapsRollCalls;
   }
 
+  /** Sets the interceptor that injects faults into the requests to Raft groups. */
   public void setRequestFilter(RequestFilter other) {
     requestFilter = other;
   }

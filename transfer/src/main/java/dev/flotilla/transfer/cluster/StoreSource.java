@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a range of a cluster's keys for an export. The result is not a snapshot: different keys are
- * read at different instants.
+ * read at different instants. Each {@link SourceKey} has line number 0, because it does not come
+ * from a text file. A {@link DumpException} means that a key cannot be read.
  */
 public final class StoreSource implements KeySource {
   /** The kind of export that the keys are read for. */

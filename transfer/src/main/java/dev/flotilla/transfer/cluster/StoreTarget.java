@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Writes imported keys into a running cluster. Each key is written atomically, including a
  * collection's parts (the sub-records that hold its B+tree pages). A put carries parts as "edits",
- * and the key's revision in the source as its "restored revision".
+ * and the key's revision in the source as its "restored revision". A {@link DumpException} means
+ * that a value could not be encoded or written.
  */
 public final class StoreTarget implements KeyTarget {
   /** The total page size above which a collection is uploaded in several requests. */
@@ -66,6 +67,7 @@ public final class StoreTarget implements KeyTarget {
     this.random = random;
     this.scratch = scratch;
     this.report = report;
+    // From release 0.4's level on, the pipeline can combine writes into transactions.
     this.writes = new WritePipeline(cluster, featureLevel >= Levels.V0_4, this::onResponse);
   }
 
@@ -117,6 +119,7 @@ public final class StoreTarget implements KeyTarget {
             });
     if (expiryTimes.getCount() == 0) {
       report.countExpired();
+      // All fields have expired. The caller skips this key and continues.
       throw new AbandonedValueException();
     }
     if (expiryTimes.getMax() > 0) {

@@ -19,8 +19,8 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * Reads the values of a JSON Lines export one by one, and checks whether the export is complete.
- * {@link ExportMarkers} does so by comparing the number of keys with the total on the export's last
- * line.
+ * {@link ExportMarkers} does so by counting the keys that have the exporter's marker field, and
+ * comparing that number with the total on the last line. Input without markers cannot be checked.
  */
 final class ExportReader {
   /** A line length that fits the largest value with every byte escaped. */

@@ -178,6 +178,7 @@ public final class JsonSource implements KeySource {
   private @Nullable JsonNode nextLine() {
     try {
       for (Optional<JsonNode> next = reader.next(); next.isPresent(); next = reader.next()) {
+        // Skip the placeholder line that an export without keys consists of.
         if (!ExportMarkers.isEmptyExport(next.get())) {
           return next.get();
         }

@@ -174,11 +174,13 @@ final class ChangeReplicator implements AutoCloseable {
    */
   boolean collectChanges(boolean upToNow) throws InterruptedException {
     if (!upToNow) {
+      // Check whether the source has a new master, because a replaced one may keep responding.
       copy.failovers.pollIfDue();
     }
     ChangeBatch batch =
         copy.withRetries(() -> {
           if (upToNow) {
+            // A Flotilla source may acknowledge a write before the feed can see it.
             copy.source.awaitAcknowledgedWrites();
           }
           return feed.take(upToNow);
@@ -223,6 +225,8 @@ final class ChangeReplicator implements AutoCloseable {
 
   /**
    * Returns whether some of the keys that only the target has may be deletions that were missed.
+   * {@code copiedKeyNames} holds the names seen at the source, and is complete unless it has run
+   * out of capacity.
    */
   boolean hasMissedDeletions(Findings last) {
     if (hasSeenAllChanges()) {
@@ -289,6 +293,7 @@ final class ChangeReplicator implements AutoCloseable {
     suspectedTargetWrites.clear();
     sourceDatabases = copy.withRetries(() -> copy.source.databases(copy.source.state()));
     copy.onRead(this::onKeyRead);
+    // A source that is a replica may be stale, unless it still receives data from its master.
     copy.withRetries(() -> copy.source.awaitMaster(host)).ifPresent(findings.sourceProblems::add);
     KeyspacePass pass = new KeyspacePass(copy, findings, prunes);
     boolean isComplete = pass.compareAll(copy.beginScan(), new Verification(observer));

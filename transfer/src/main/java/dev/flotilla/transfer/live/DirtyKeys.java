@@ -110,6 +110,8 @@ final class DirtyKeys {
   /**
    * Makes one repair attempt for each key.
    *
+   * @param findings collects the keys that could not be copied exactly (omissions), and those that
+   *     only the target has
    * @param verifies whether to read the copies back, which is unnecessary if a full comparison
    *     follows
    * @param ignoresBackoff whether to include the large keys whose backoff has not elapsed
@@ -123,6 +125,7 @@ final class DirtyKeys {
     if (due.isEmpty()) {
       return;
     }
+    // The source's current INFO reply.
     SourceState state = copy.state();
     for (Map.Entry<Integer, List<ByteString>> database : DatabaseKey.byDatabase(due).entrySet()) {
       copy.inBatches(

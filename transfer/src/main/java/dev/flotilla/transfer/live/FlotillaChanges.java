@@ -50,6 +50,7 @@ public final class FlotillaChanges implements ChangeFeed {
    * Creates a feed.
    *
    * @param reportsExpiryChanges whether watches also report a change of only a key's expiry time
+   * @param scope selects the keys to export
    */
   public FlotillaChanges(
       Positions positions, Watches watches, boolean reportsExpiryChanges, RedisScope scope) {
@@ -191,7 +192,7 @@ public final class FlotillaChanges implements ChangeFeed {
         ByteString key =
             ByteString.copyFrom(stored.substring(RedisKeys.prefix(database).size()).toByteArray());
         if (scope.includes(database, key)) {
-          // False means that a stream's existing entries may have changed too.
+          // The last argument would promise that a stream's existing entries are unchanged.
           batch.add(new DatabaseKey(database, key), change.getExpired(), false);
         }
       }

@@ -47,6 +47,7 @@ final class FullCutover {
       compareAll();
       repaired += sum(shard -> shard.repaired);
       deleted += sum(shard -> shard.deleted);
+      // Repairing a key may have made the target evict another that was already compared.
       boolean mayHaveEvictedKeys = findings.stream().anyMatch(Findings::mayHaveEvictedKeys);
       boolean isStillWritten = false;
       boolean isUninterrupted = true;

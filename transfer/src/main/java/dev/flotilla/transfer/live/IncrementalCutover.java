@@ -99,6 +99,7 @@ final class IncrementalCutover {
   private boolean repairAll() throws InterruptedException {
     for (int round = 0; round < MAX_REPAIR_ROUNDS && !isStillWritten && isVerified(); round++) {
       for (ChangeReplicator shard : shards) {
+        // Include the large keys whose copying is normally postponed.
         shard.repairDirtyKeys(true);
       }
       if (shards.stream().allMatch(shard -> shard.dirtyKeys.isEmpty())) {
@@ -113,12 +114,20 @@ final class IncrementalCutover {
     return shards.stream().allMatch(ChangeReplicator::isVerified);
   }
 
+  /**
+   * Waits for all changes made so far, marks their keys dirty, and notes whether a client has
+   * written to a source.
+   */
   private void collect() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
       isStillWritten |= shard.collectChanges(true);
     }
   }
 
+  /**
+   * Returns each source's current state, and adds any sign of stale or incomplete data to the
+   * findings. No keys are scanned.
+   */
   private List<SourceState> inspectSources() throws InterruptedException {
     List<SourceState> states = new ArrayList<>();
     for (ChangeReplicator shard : shards) {

@@ -53,6 +53,8 @@ final class KeyspacePass {
           copy.source.server,
           database,
           keys -> {
+            // write() returns why keys could not be copied. With false, it may use Flotilla's
+            // native protocol instead of the Redis connection.
             recordBatch(database, keys, copy.write(database, keys, false), before);
             return observer.onBatch(keys.size(), 0);
           });
@@ -99,6 +101,7 @@ final class KeyspacePass {
               && database < copy.target.databases()
               && copy.withRetries(() -> copy.target.mayEvict(database));
     }
+    // Scan the databases that the migration covers and the target supports.
     for (int database : copy.scope.databasesBelow(copy.target.databases())) {
       ShardCopy.BatchVisitor targetVisitor =
           keys -> {

@@ -19,7 +19,9 @@ public final class MigrationReport {
   private static final int MAX_REPORTED_KEYS = 1_000;
   private static final int MAX_SHOWN_KEY_BYTES = 4 << 10;
 
+  /** Prints to the operator's terminal. */
   private final MigrationHost host;
+
   private final Set<DatabaseKey> warnedKeys = new HashSet<>();
   private final List<Map<String, Object>> examples = new ArrayList<>();
   private final Map<String, Object> jsonResult = new LinkedHashMap<>();
@@ -108,6 +110,7 @@ public final class MigrationReport {
     // master).
     long omitted = outcome.sum(Findings::omittedKeys);
     long targetOnlyKeys = outcome.sum(Findings::targetOnlyCount);
+    // Whether the target may evict keys after they were compared.
     boolean mayEvict = outcome.any(shard -> shard.mayEvict);
     isEqual =
         omitted == 0

@@ -200,6 +200,11 @@ public final class RedisMigration implements AutoCloseable {
     return shards.stream().mapToLong(shard -> shard.copy.failovers.count()).sum();
   }
 
+  /**
+   * Compares only the changed (dirty) keys if possible, and otherwise recopies them and compares
+   * all keys. Findings track the names of a limited number of keys that only the target has, and
+   * merely count the rest.
+   */
   private CutoverOutcome cutOver(boolean hadKeys) throws InterruptedException {
     if (!settings.once()) {
       for (ChangeReplicator shard : shards) {

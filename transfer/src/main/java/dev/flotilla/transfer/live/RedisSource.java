@@ -32,6 +32,8 @@ public sealed class RedisSource permits FlotillaSource {
   private static final int MAX_POLLS = 240;
 
   final RedisEndpoint server;
+
+  /** The databases, key prefix and Redis Cluster slots to migrate. */
   final RedisScope scope;
 
   public RedisSource(RedisEndpoint server, RedisScope scope) {

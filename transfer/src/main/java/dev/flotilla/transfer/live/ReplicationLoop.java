@@ -110,6 +110,7 @@ final class ReplicationLoop {
       host.prompt("Verifying all keys. Let the writers run.");
     }
     List<ChangeReplicator> due = shards.stream().filter(ChangeReplicator::needsComparison).toList();
+    // The progress covers the scans of both the source and the target.
     PassProgress progress = new PassProgress(host.progress("compared"), due, true);
     for (ChangeReplicator shard : due) {
       shard.compareAll((sourceKeys, targetKeys) -> {

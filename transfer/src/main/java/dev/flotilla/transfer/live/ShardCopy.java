@@ -31,8 +31,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Copies and compares batches of keys between the source and the target of a live Redis migration,
  * retrying through outages. One side is Flotilla, which is the target of an import. The source is
- * never modified. A Redis Cluster has one instance per master. Opening a key ({@link RespKey})
- * reads its type, expiry time and first page of elements.
+ * never modified. Each master of a Redis Cluster gets its own instance of this class. Opening a key
+ * ({@link RespKey}) reads its type, expiry time and first page of elements.
  */
 public final class ShardCopy implements AutoCloseable {
   private static final int MAX_BATCH_KEYS = 1_000;
@@ -205,7 +205,10 @@ public final class ShardCopy implements AutoCloseable {
     return atScanStart;
   }
 
-  /** Returns whether a scan of an import's source has returned a key outside the scope's prefix. */
+  /**
+   * Returns whether an import's source has a key outside the migrated prefix, and so may also serve
+   * another application. To find out, scans list all keys until they see one.
+   */
   boolean hasSeenKeyOutsidePrefix() {
     return hasSeenKeyOutsidePrefix;
   }

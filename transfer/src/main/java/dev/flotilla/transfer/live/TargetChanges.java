@@ -93,6 +93,7 @@ final class TargetChanges implements AutoCloseable {
 
   private void parse(List<? extends Reply> message, ChangeBatch batch) {
     if (message.getLast() instanceof Reply.Array names && !names.items().isEmpty()) {
+      // The two false flags assume the worst: neither an expiry, nor a mere append to a stream.
       RedisReplies.strings(names).stream()
           .filter(scope::includesName)
           .forEach(name -> batch.add(new DatabaseKey(0, name), false, false));
@@ -116,7 +117,8 @@ final class TargetChanges implements AutoCloseable {
       return new ChangeBatch(0);
     }
     String lossReason = target.isFlotilla() ? missedInvalidations(upToNow) : unreportedChange();
-    // Prevents an idle timeout of the tracking connection, and detects whether it is broken.
+    // The PING prevents an idle timeout of the tracking connection, and detects whether it is
+    // broken. catchUp() waits until all invalidations sent so far have been read.
     server.tryCall("PING");
     if (server.connections() != connection || !active.catchUp()) {
       lossReason = "The connection to " + target.name() + " was lost";

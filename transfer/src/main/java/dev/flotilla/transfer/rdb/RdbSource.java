@@ -122,6 +122,7 @@ public final class RdbSource implements KeySource {
         case RdbFileReader.Key key -> {
           pendingKey = key;
           if (accepts(key)) {
+            // The last two zeros are the revision and line number, which RDB files lack.
             return new SourceKey(
                 RedisKeys.of((int) key.database(), key.name()),
                 key.type(),

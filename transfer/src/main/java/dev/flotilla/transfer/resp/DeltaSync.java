@@ -171,6 +171,7 @@ public final class DeltaSync {
   }
 
   private boolean hasFailed() {
+    // The type becomes null if the source's key turns out to be absent or unreadable.
     return needsTrimmedEntry
         || original.type() == null
         || !writer.failures().isEmpty()
@@ -186,6 +187,7 @@ public final class DeltaSync {
     copy.readConsumerGroups(elements);
   }
 
+  /** Hashes an element without its position (0), because the comparison ignores order. */
   private long hash(Element element) {
     return ElementHashes.hash(type, element, 0);
   }

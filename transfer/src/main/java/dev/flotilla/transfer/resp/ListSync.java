@@ -35,6 +35,11 @@ public final class ListSync {
   private final ByteString name;
   private final RedisLink target;
   private final RespWriter writer;
+
+  /**
+   * The hash of each source element read so far. The limit on their number derives from the heap
+   * size.
+   */
   private final ElementHashes sourceHashes = new ElementHashes(DeltaSync.MAX_ELEMENTS / 2);
 
   /** The source's elements before the shared run, which must be pushed in reverse. */

@@ -357,7 +357,10 @@ public final class RespKey {
                 ((Element.Field) field).hasExpired(fieldExpiry.expiringSoonCutoffMillis()));
   }
 
-  /** Reads all elements. A stream's consumer groups come first, as {@link RespTarget} requires. */
+  /**
+   * Reads all elements. A stream's consumer groups come first, because {@link RespTarget} must
+   * recreate their pending entries while the copy is still empty.
+   */
   public void read(Consumer<Element> elements) {
     readConsumerGroups(elements);
     boolean[] isEmpty = {true};
@@ -399,6 +402,10 @@ public final class RespKey {
     }
   }
 
+  /**
+   * Reads a list in overlapping pages, which the cursor aligns, because pushes and pops at the head
+   * shift the indexes.
+   */
   private void readList(Consumer<Element> elements) {
     ListCursor cursor = new ListCursor();
     if (firstPage != null) {

@@ -177,6 +177,8 @@ final class GroupCache {
   /**
    * Invalidates a changed record. A speculative record (the result of this balancer's own commit)
    * survives the invalidations caused by that commit and earlier ones.
+   *
+   * @param changeRevision the revision of the change, or 0 if the key was removed
    */
   private void invalidate(long hash, long changeRevision) {
     long address = cache.find(hash);
@@ -245,7 +247,10 @@ final class GroupCache {
     return cache.find(hash, key, group, minFillNumber);
   }
 
-  /** Like {@link #find}, but only for a record that may serve a read. */
+  /**
+   * Like {@link #find}, but only for a record that may serve a read, because it came from the
+   * leader and has not been invalidated since.
+   */
   long findFilled(long hash, ByteString key) {
     long address = find(hash, key);
     return address != RecordCache.NONE && cache.state(address) == RecordCache.State.FILLED

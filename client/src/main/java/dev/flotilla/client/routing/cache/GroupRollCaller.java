@@ -43,9 +43,9 @@ final class GroupRollCaller {
   private static final int STALL_FACTOR = 3;
 
   /**
-   * The maximum number of rounds in flight to a distant leader, limited because pipelined responses
-   * repeat a round trip's worth of changes. With a near leader, a round may begin at each {@link
-   * #check} until one stalls.
+   * The maximum number of rounds in flight to a distant leader, limited because each response
+   * repeats the invalidations of a whole round trip. If only other voters are distant, a round may
+   * begin at each {@link #check} until one stalls.
    */
   private static final int MAX_PIPELINED_ROUNDS = 8;
 
@@ -266,6 +266,7 @@ final class GroupRollCaller {
         current.leaderHasAnswered
             ? current.term
             : Math.max(groupCache.term(), current.leader.term());
+    // With true, missingVotes counts the pending replies as votes.
     while (current.hedged || current.missingVotes(voters, term, true) > 0) {
       int node = rollCalls.voters.next(voters, current);
       if (node == 0) {

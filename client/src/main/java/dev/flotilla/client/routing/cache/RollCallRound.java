@@ -65,7 +65,9 @@ final class RollCallRound {
   /** The cache's position in the leader's log of invalidated keys when this round was sent. */
   final GroupCache.Cursor cursor;
 
+  /** The keys whose records the leader is asked to return for the cache. */
   final List<ByteString> requestedKeys;
+
   final List<VoterQuery> voterQueries = new ArrayList<>(2);
 
   /**

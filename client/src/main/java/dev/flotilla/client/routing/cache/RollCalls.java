@@ -77,7 +77,10 @@ public final class RollCalls {
   private final LiveLayout layouts;
   private final NodeConnections nodes;
   private final RouterEnvironment loop;
+
+  /** Catches and reports the exceptions of the reads' callbacks. */
   private final PeriodicTask callbacks;
+
   private final Map<Integer, GroupRollCaller> groups = new LinkedHashMap<>();
 
   /** The groups that have waiting reads, a running round or background rounds. */
@@ -205,6 +208,7 @@ public final class RollCalls {
    */
   private static void countServed(Lookup lookup) {
     for (int i = 0; i < lookup.groups.length; i++) {
+      // A lookup may include a key only to learn the current time of the key's group.
       if (lookup.needsRecord(i)) {
         lookup.groups[i].groupCache.servedSlots.add(lookup.keys.get(i));
       }

@@ -176,6 +176,7 @@ final class BatchCall {
         return hasTime && isWorthSplitting(failed) ? null : failed;
       }
       CommandResult result = ((BatchRequest.Results) answer).results().get(write);
+      // A group skips a write that is invalid, or whose slot it does not serve.
       return result.getStatus() == Status.STATUS_SKIPPED
           ? null
           : SlotRequest.decodeCommand(answer.group(), answer.term(), result);

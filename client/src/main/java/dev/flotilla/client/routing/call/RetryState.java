@@ -151,7 +151,7 @@ final class RetryState {
 
   /**
    * Returns the reason to report at the deadline. Before its first attempt a request waits for a
-   * leader.
+   * leader, so it uses {@code REDIRECTED}, which is reported as "no leader".
    */
   RetryReason reasonAtDeadline() {
     return reason == null ? RetryReason.REDIRECTED : reason;

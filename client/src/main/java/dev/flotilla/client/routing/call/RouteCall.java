@@ -55,8 +55,8 @@ final class RouteCall<A extends GroupAnswer> {
   private final CompletableFuture<A> answer = new CompletableFuture<>();
 
   /**
-   * The group whose in-flight limits count the request, until {@code withdraw} or {@code release}.
-   * Written under the monitor, never after completion.
+   * The group whose in-flight limits count the request, until {@code release}, or {@code withdraw}
+   * on a change of group. Written under the monitor, never after completion.
    */
   private volatile GroupRoute group;
 
@@ -507,7 +507,9 @@ final class RouteCall<A extends GroupAnswer> {
       return;
     }
     if (last == RetryReason.NODE_LOST) {
-      router.reportUnreachable(); // stale reads, such as those of watches, start no leader search
+      // Triggers a search for the cluster's current nodes. A failed leader search would do so too,
+      // but stale reads, such as those of watches, start none.
+      router.reportUnreachable();
     }
     finish(last.code(), wait.messageToGiveUp());
   }

@@ -112,7 +112,7 @@ final class RouteTable implements LiveLayout {
     }
     SortedMap<Integer, GroupRoute> routes = new TreeMap<>();
     if (next.level() < Levels.V0_2) {
-      // Groups cannot be removed at this feature level, so keep the configured groups that the new
+      // Groups cannot be removed before release 0.2, so keep the configured groups that the new
       // layout omits.
       routes.putAll(state.routes);
     }

@@ -140,7 +140,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   /**
    * Makes linearizable single-key reads try the balancer's record caches before querying the
-   * leader.
+   * leader. Cached reads require the feature level of release 0.5.
    */
   public void setReadCaches(ReadCaches readCaches) {
     caches = readCaches;
@@ -203,6 +203,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
 
   @Override
   public boolean knowsLevel() {
+    // The lowest level, V0_1, is also the default until the cluster has reported one.
     return layout().level() > Levels.V0_1 || levels.isKnown();
   }
 
@@ -212,8 +213,9 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /**
-   * Combines the writes to a group into few commands, if the feature level allows it. Writes with
-   * caller-supplied sequence numbers stay separate, because a retry may group them differently.
+   * Combines the writes to a group into few commands, if the feature level allows it. Groups
+   * deduplicate whole commands by sequence number, so writes whose numbers the caller supplies stay
+   * separate: the caller's retry could be combined differently, and would not be recognized.
    */
   @Override
   public List<CompletableFuture<KvAnswer>> executeAll(
@@ -386,8 +388,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /**
-   * Appends the known cause to a "no leader" message, because an unreachable group fails in the
-   * same way.
+   * Appends the cause, if known, to a "no leader" message, which alone does not distinguish an
+   * election from a failure to connect.
    */
   String withCause(GroupRoute route, FailureCode code, String message) {
     String cause = failureCause.isEmpty() ? route.finder.failureCause() : failureCause;

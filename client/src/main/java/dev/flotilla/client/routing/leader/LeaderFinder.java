@@ -49,7 +49,10 @@ public final class LeaderFinder {
 
   private final int group;
   private final GroupMembership members;
+
+  /** The round-trip time to the farthest member, or 0 within one site (data center). */
   private final WanRtt wanRtt;
+
   private final LeaderCache leaders;
   private final NodeConnections nodes;
   private final RouterEnvironment environment;

@@ -180,9 +180,10 @@ public sealed interface KvAnswer extends GroupAnswer {
   }
 
   /**
-   * A transaction had no effect, because an older writer has a reservation (an advisory hold on a
-   * contended key) for a key that it writes. Only a transaction that itself carries a reservation
-   * gets this response.
+   * A transaction had no effect, because a writer that started earlier has a reservation for a key
+   * that the transaction writes. Reservations are advisory holds on contended keys, which keep
+   * optimistic writers from starving. Only a transaction that itself carries a reservation gets
+   * this response.
    */
   record KeyReserved(int group, long term) implements KvAnswer {
     @Override
@@ -218,7 +219,7 @@ public sealed interface KvAnswer extends GroupAnswer {
     }
   }
 
-  /** The key sizes summed by a {@link KvRequest.Sizes} request. */
+  /** The total sizes per key prefix, and the largest keys, from one step of a scan. */
   record KeySizes(int group, long term, SizeSums sums) implements KvAnswer {}
 
   /**
@@ -238,8 +239,9 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param expiresAtMillis the expiry time on the group's clock, or 0 if the key never expires
    * @param value the value, or null if it was not requested, is too large for a scan, or is not a
    *     string
-   * @param collectionBytes the size of a collection, including its name and sub-records; 0 for a
-   *     string and in responses from release 0.4
+   * @param collectionBytes the size of a Redis collection, including its name and its separately
+   *     stored B+tree pages; 0 for a string, or if the node runs release 0.4, which does not report
+   *     it
    */
   record Key(
       ByteString name,

@@ -47,7 +47,8 @@ public sealed interface KvRequest {
   }
 
   /**
-   * Returns whether this is a write whose answer has no value, so that many can share a command.
+   * Returns whether this write may be batched with others into one Raft command, which requires
+   * that its answer has no value.
    */
   default boolean combinable() {
     return false;

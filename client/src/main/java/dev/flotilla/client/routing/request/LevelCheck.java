@@ -30,9 +30,12 @@ public final class LevelCheck {
               .filter(op -> CommandOperation.of(op).isAllowedInTransaction())
               .mapToInt(op -> CommandOperation.of(op).level(op))
               .reduce(CommandOperation.COMMIT.level(), Math::max);
+      // Release 0.6 added scans of given slots, as opposed to scans in key order.
       case KvRequest.Scan scan -> scan.slots() == null ? Levels.V0_1 : Levels.V0_6;
+      // A no-op write that tests whether a group accepts writes.
       case KvRequest.WriteProbe unused -> Levels.V0_1;
       case KvRequest.Count unused -> QueryOperation.COUNT.level();
+      // Lists the Redis hashes whose expired fields are due for removal.
       case KvRequest.ExpiredFieldKeys unused -> QueryOperation.DUE_KEYS.level();
       case KvRequest.Sizes unused -> QueryOperation.SIZES.level();
     };

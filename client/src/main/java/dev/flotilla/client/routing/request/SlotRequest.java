@@ -39,6 +39,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.WriteProbe probe -> probe.group();
       case KvRequest.Count count -> count.group();
       case KvRequest.ExpiredFieldKeys due -> due.group();
+      // A scan that totals key sizes proceeds in steps, each for some slots of one group.
       case KvRequest.Sizes sizes -> slots.groupOf(sizes.step().getSlots(0));
       case KvRequest.Txn unused -> throw txnUnsupported();
     };

@@ -159,8 +159,9 @@ public final class RangeDelete {
           KeyInterval remaining = next == null ? null : range.startingAt(next);
           CompletableFuture<KvAnswer> prefetched =
               prefetches && remaining != null ? list(remaining, limit, options) : null;
-          // Below feature level 7 (the cluster-wide version of release 0.6), a group may not report
-          // its watchers, which batches would overrun.
+          // Batching combines several deletes into one Raft command. It is fast enough to need the
+          // throttle, so it is used only once the cluster is upgraded to release 0.6, from which
+          // all groups report their watchers.
           boolean batches =
               service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
           return (batches

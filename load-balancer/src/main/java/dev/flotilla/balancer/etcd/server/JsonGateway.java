@@ -105,6 +105,7 @@ final class JsonGateway {
         method.getType().serverSendsOneMessage()
             ? new JsonResponseWriter.Unary()
             : new JsonResponseWriter.Streaming();
+    // IN_JSON tells the services that their response will be sent as JSON.
     Context context =
         AdmissionInterceptor.context(
             Context.ROOT.withValue(AdmissionInterceptor.IN_JSON, true),
@@ -120,6 +121,7 @@ final class JsonGateway {
     call.start(definition.getServerCallHandler());
     long timeoutNanos = CallTimeouts.parseNanos(request.header("Grpc-Timeout"));
     if (timeoutNanos >= 0 && method.getType().serverSendsOneMessage()) {
+      // Use the same status as for a gRPC call that times out.
       WebResponse timeoutResponse = JsonErrors.response(FastPathCall.DEADLINE_EXCEEDED);
       return writer
           .response

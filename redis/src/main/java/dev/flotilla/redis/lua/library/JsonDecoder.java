@@ -246,6 +246,7 @@ final class JsonDecoder {
       return false;
     }
     position += 6 * Character.charCount(code);
+    // ScriptText converts bytes to a Lua string, which has one char per byte.
     out.add(ScriptText.of(ByteString.copyFromUtf8(Character.toString(code))));
     return true;
   }

@@ -142,6 +142,10 @@ final class JsonEncoder {
     return 0;
   }
 
+  /**
+   * Writes a number. NaN and infinities are rejected (OFF), printed (ON), or with the third setting
+   * encoded as null.
+   */
   private void writeNumber(Double number) {
     if (!Double.isFinite(number) && settings.encodeInvalidNumbers == JsonSettings.OFF) {
       throw serializationError(number, "must not be NaN or Inf");

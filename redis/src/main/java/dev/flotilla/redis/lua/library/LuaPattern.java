@@ -341,6 +341,7 @@ final class LuaPattern {
   }
 
   private LuaError error(String message) {
+    // As in Lua's error(), level 1 prefixes the message with the caller's source position.
     return machine.error(1, message);
   }
 }

@@ -16,7 +16,8 @@ import java.util.List;
 
 /**
  * Implements the Lua library {@code redis}, through which scripts call commands. Work is charged to
- * the script's {@link LuaBudget} in steps, each worth about one VM instruction.
+ * the script's {@link LuaBudget} in steps, each worth about one VM instruction, and new strings are
+ * charged as memory. A function without results returns {@code NONE}.
  */
 final class RedisLibrary {
   private static final int COMMAND_STEPS = 40;

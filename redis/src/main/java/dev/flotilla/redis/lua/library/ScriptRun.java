@@ -191,6 +191,7 @@ public final class ScriptRun extends LuaMachine {
     if (host.isOnShortTaskThread()) {
       budget.capRemainingSteps(SHORT_TASK_STEPS);
     } else {
+      // The step limit grows with the size of the data that the script works on.
       budget.growStepsWith(host::dataBytes);
     }
     return budget;

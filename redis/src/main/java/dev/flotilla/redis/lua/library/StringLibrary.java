@@ -134,6 +134,7 @@ final class StringLibrary {
     if (!matcher.find(start)) {
       return NIL;
     }
+    // If the pattern has no captures, captures(true) returns the whole match instead.
     return returnsPositions
         ? LuaValues.prepend(
             matcher.start() + 1.0,
@@ -176,6 +177,7 @@ final class StringLibrary {
     int[] next = {0};
     LuaBuiltin.Body iterator =
         call -> {
+          // In gmatch, a leading ^ is not an anchor.
           LuaPattern matcher = new LuaPattern(call.machine(), text, pattern, false);
           if (!matcher.find(next[0])) {
             return NONE;

@@ -101,7 +101,7 @@ public final class LuaCompiler {
       throw new UncheckedIOException(e);
     } catch (RuntimeException | StackOverflowError e) {
       // LuaJ can overflow the stack, because it recurses once per target of an assignment without
-      // any limit.
+      // any limit. An overflow costs a quarter of a script's initial budget.
       budget.chargeSteps(e instanceof StackOverflowError ? LuaBudget.BASE_STEPS / 4 : 1000);
       int found = Arrays.binarySearch(starts, input.position - 1);
       int last = found < 0 ? -found - 2 : found;

@@ -60,6 +60,7 @@ public class LuaMachine {
    * that the error's position can be reported.
    */
   public final Object call(Object function, Object... arguments) {
+    // Use the __call metamethod. If there is none, the error message has no variable to name.
     if (!(function instanceof LuaFunction)) {
       return call(
           operators.callHandler(function, LuaVariable.UNNAMED),
@@ -198,6 +199,7 @@ public class LuaMachine {
     return frame;
   }
 
+  /** Builds Lua 5.1's implicit local {@code arg}, which holds the variable arguments. */
   private LuaTable argTable(Object[] values) {
     budget.chargeSteps(values.length / 2);
     LuaTable table = new LuaTable(budget, values.length, 1);

@@ -147,7 +147,7 @@ public final class Format1Migration {
         snapshotFor(log.get(), directory + "/snapshots").ifPresent(old::install);
       }
       // Restart the copy if the source has changed, as it does if the old release ran again after
-      // the last attempt.
+      // the last attempt. The header record identifies the source's content.
       String source = staged(name + ".source");
       ByteBuffer header = ByteBuffer.wrap(Format1State.header(old));
       if (!disk.exists(source) || !DiskFiles.read(disk, source, 256).equals(header)) {
@@ -205,6 +205,7 @@ public final class Format1Migration {
     }
     Set<Integer> initialVoters = initialVoters(group, wal);
     if (initialVoters.contains(self.id())) {
+      // An incarnation is never 0. False means that the replica is not rejoining after data loss.
       ReplicaRecord record = new ReplicaRecord(random.nextLong() | 1, false, HardState.INITIAL);
       ReplicaFile.create(disk, staged(directory), owner, group.id(), record).close();
       wal.create(group.id(), new SnapshotMeta(0, 0, Membership.ofVoters(initialVoters)));

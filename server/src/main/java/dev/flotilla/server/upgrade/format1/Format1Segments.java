@@ -27,7 +27,12 @@ import org.jspecify.annotations.Nullable;
  * {@code syncedBelow} were durable when the batch was written.
  */
 final class Format1Segments implements AutoCloseable {
+  /**
+   * The version in the segment headers, which is numbered separately from the data directory's
+   * format.
+   */
   private static final int VERSION = 2;
+
   private static final int SECTOR_BYTES = 512;
   private static final int SEGMENT_MAGIC = 0x53574c46;
   private static final int BATCH_MAGIC = 0x42574c46;

@@ -178,8 +178,9 @@ final class Format1State {
   }
 
   /**
-   * Converts a session record. Three unchanged numbers precede the results, each of which begins
-   * with its request's delta-encoded sequence number ({@code seqDelta}).
+   * Converts a session record. Two timestamps and the lowest sequence number that may still execute
+   * precede the results, each of which begins with its request's delta-encoded sequence number
+   * ({@code seqDelta}).
    */
   private static byte[] convertSession(RecordReader old) {
     RecordWriter session =

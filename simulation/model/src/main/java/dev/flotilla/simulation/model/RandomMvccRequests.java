@@ -114,6 +114,7 @@ public final class RandomMvccRequests {
             .setKeysOnly(random.nextInt(5) == 0)
             .setCountOnly(random.nextInt(5) == 0);
     if (random.nextInt(4) > 0) {
+      // ALL is etcd's zero byte for an unbounded range end.
       range.setRangeEnd(random.nextBoolean() ? MvccRequests.ALL : key());
     }
     if (random.nextInt(3) == 0) {
