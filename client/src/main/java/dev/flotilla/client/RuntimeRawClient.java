@@ -33,7 +33,8 @@ final class RuntimeRawClient extends RawClient {
 
   /**
    * Returns whether {@link #sendAll} may put several writes into one log entry. This depends on the
-   * client's path (its transport, either direct or through balancers).
+   * client's path (its transport, either direct or through balancers), which has one service for
+   * the sharded keys and another for etcd's keys.
    */
   @Override
   public boolean combinesWrites() {

@@ -23,9 +23,9 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the sharded keys of a replayed backup, without a cluster. Slot migrations and transactions
- * that were in flight are resolved as in a restore. The slots of groups that take part in a
- * migration are copied into a scratch engine, and all others are read in place.
+ * Reads the sharded keys (as opposed to etcd's keys) of a replayed backup, without a cluster. Slot
+ * migrations and transactions that were in flight are resolved as in a restore. The slots of groups
+ * that take part in a migration are copied into a scratch engine, and all others are read in place.
  */
 public final class BackupKeys implements AutoCloseable {
   private static final int PAGE_BYTES = 256 << 10;

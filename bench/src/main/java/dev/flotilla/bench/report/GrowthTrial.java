@@ -2,11 +2,12 @@ package dev.flotilla.bench.report;
 
 /**
  * The kinds of trial (measured run) in {@code bench/run growth}, which measures warm-up, light
- * load, scaling, and the cost of moves (slot migrations) and backups. The title is stored as a
- * sample's {@code variant} label. A {@code BACKUP_BESIDE_} trial is the backup that serves as the
- * baseline for the speed of a move or an export. {@code WARM} and {@code NEW} compare a warmed-up
- * cluster with a newly started one. {@code backup run} is the command that archives the log
- * continuously.
+ * load, scaling, and the cost of moves (slot migrations) and backups. The title labels the trial's
+ * stored result. {@code GROUP_WRITES} measures the overhead of many groups on the same nodes,
+ * whereas {@code SCALING} adds nodes with the groups. An export writes all keys to a file. A {@code
+ * BACKUP_BESIDE_} trial is the backup that serves as the baseline for the speed of a move or an
+ * export. {@code WARM} and {@code NEW} compare a warmed-up cluster with a newly started one. {@code
+ * backup run} is the command that archives the log continuously.
  */
 public enum GrowthTrial {
   WARM(Experiment.SPEED_UP, "warm"),

@@ -16,9 +16,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on sharded keys that runs on a balancer and lasts for one streaming HTTP request and
- * response (an exchange). When the response breaks, the listener is notified of the end, and may
- * start another watch at the last position (one log index per group).
+ * A watch on sharded keys (as opposed to etcd's keys) that runs on a balancer and lasts for one
+ * streaming HTTP request and response (an exchange). When the response breaks, the listener is
+ * notified of the end, and may start another watch at the last position (one log index per group).
  */
 public final class RemoteWatch {
   /** The read timeout. A balancer reports an idle watch's position every ten seconds. */

@@ -75,8 +75,8 @@ public record Layout(
   }
 
   /**
-   * Returns the ids of the groups for sharded keys, in ascending order, including those without
-   * slots.
+   * Returns the ids of the groups for sharded keys (as opposed to etcd's keys), in ascending order,
+   * including those without slots.
    */
   public List<Integer> kvGroups() {
     return groups.stream()

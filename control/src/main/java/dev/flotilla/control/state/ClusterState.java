@@ -158,7 +158,10 @@ public final class ClusterState {
     return slots;
   }
 
-  /** Returns the limits that apply to all {@code kv} groups, which store the sharded keys. */
+  /**
+   * Returns the limits that apply to all {@code kv} groups, which store the sharded keys (as
+   * opposed to etcd's keys).
+   */
   public Settings settings() {
     return record(StateKeys.SETTINGS, Settings.parser()).orElse(Settings.getDefaultInstance());
   }

@@ -41,7 +41,10 @@ public abstract class MovableState extends ReplicatedState {
   /** Returns the owned slots with one bit per slot, in the format of {@link BitSet#toByteArray}. */
   protected abstract byte[] ownedBitmap();
 
-  /** Takes ownership of the slots of an incoming move, and notifies watchers. */
+  /**
+   * Takes ownership of the slots of an incoming move, and sends watchers the {@code arrival} event,
+   * which names the source group.
+   */
   protected abstract void acquireSlots(BitSet slots, MovedIn arrival);
 
   /**

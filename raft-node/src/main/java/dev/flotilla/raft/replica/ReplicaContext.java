@@ -34,7 +34,10 @@ public final class ReplicaContext {
   public final ActiveReplicas activeReplicas = new ActiveReplicas();
 
   final ElectionRateLimiter electionLimiter = new ElectionRateLimiter();
+
+  /** Keeps log entries from being compacted until the backup processes have archived them. */
   public final LogRetention backupRetention = new LogRetention();
+
   public final ReplyOutbox replies = new ReplyOutbox();
 
   /** The latest status received from each other node. */

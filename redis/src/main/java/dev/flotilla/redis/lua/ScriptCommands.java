@@ -153,6 +153,7 @@ public final class ScriptCommands {
     return script.run(
         arguments.subList(3, 3 + keys),
         arguments.subList(3 + keys, arguments.size()),
+        // The host executes the script's redis.call commands.
         new ContextHost(context, arguments, readOnly || script.shebang().noWrites()));
   }
 

@@ -20,9 +20,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes that all simulated groups have made to the sharded keys, in the order in which they
- * were first applied. Reads, listings and watches are checked against this history. Expirations are
- * not recorded.
+ * The changes that all simulated groups have made to the sharded keys (as opposed to etcd's keys),
+ * in the order in which they were first applied. Reads, listings and watches are checked against
+ * this history. Expirations are not recorded.
  */
 public final class KeyHistory {
   /**

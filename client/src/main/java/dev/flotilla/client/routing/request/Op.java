@@ -8,7 +8,7 @@ import java.util.stream.Stream;
 
 /**
  * The operation type of a request, for metrics and the audit log. There is one instance for each
- * operation on sharded keys, and one for each other kind of request.
+ * operation on sharded keys (as opposed to etcd's keys), and one for each other kind of request.
  */
 public final class Op {
   public static final Op MVCC_COMMAND = new Op("mvcc_command", true);

@@ -5,7 +5,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import java.util.concurrent.CompletableFuture;
 
-/** Lists the sharded keys of all groups, page by page. */
+/** Lists the sharded keys (as opposed to etcd's keys) of all groups, page by page. */
 @FunctionalInterface
 public interface PagedScan {
   /**

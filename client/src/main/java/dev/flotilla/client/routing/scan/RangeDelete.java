@@ -24,9 +24,10 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Deletes the sharded keys of a range in bounded steps: it lists a page of keys, and sends an
- * ordinary delete for each. So every delete follows its slot through a migration, takes effect
- * once, and is counted once, and watches, caches and quotas need no special case.
+ * Deletes the sharded keys (as opposed to etcd's keys) of a range in bounded steps: it lists a page
+ * of keys, and sends an ordinary delete for each. So every delete follows its slot through a
+ * migration, takes effect once, and is counted once, and watches, caches and quotas need no special
+ * case.
  *
  * <p>The deletes are sent in batches, to all groups in parallel. That would overrun watchers, so
  * the steps are throttled while the groups report watchers.
