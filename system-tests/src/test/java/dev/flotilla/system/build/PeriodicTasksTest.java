@@ -69,7 +69,8 @@ final class PeriodicTasksTest {
           Map.entry("Router", "waits for the level until the deadline of one call"),
           Map.entry("SpaceReclaimer", ONE_CALL),
           Map.entry(
-              "SizeScanScheduler", "a failure goes to the caller of that walk, and the next has its turn"),
+              "SizeScanScheduler",
+              "a failure goes to the caller of that walk, and the next has its turn"),
           Map.entry("WatchStream", ONE_CALL));
 
   @Test
