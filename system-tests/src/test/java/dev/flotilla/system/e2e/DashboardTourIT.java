@@ -353,7 +353,7 @@ final class DashboardTourIT {
             Map.entry("backups", FOR_OPERATORS),
             Map.entry("events", FOR_OPERATORS),
             Map.entry("keys", "Your keys"),
-            Map.entry("sizes", "Only the keys that you may read"),
+            Map.entry("sizes", "order:"),
             Map.entry("etcd", "redis/0/shop:open"),
             Map.entry("access", "redis/0/shop:*"),
             Map.entry("api", "The HTTP API"),
@@ -361,7 +361,11 @@ final class DashboardTourIT {
             Map.entry("slow", FOR_OPERATORS)));
 
     window.open("sizes");
-    assertThat(shown()).contains("in 9 keys").doesNotContain("session/", "secret", "only/");
+    window.click("#sizes-path a");
+    window.awaitAnswers();
+    assertThat(shown())
+        .contains("in 9 keys", "Only the keys that you may read")
+        .doesNotContain("session/", "secret", "only/");
     window.open("keys");
     assertThat(keyRows()).containsExactly("redis/|9 keys · 19 KiB");
     List.of("redis/", "0/", "shop:", "motto").forEach(DashboardTourIT::choose);
