@@ -8,15 +8,15 @@
 # Use one Prometheus for each cluster: names of groups and nodes are unique within one cluster only.
 #
 # Metrics of a group are aggregated over its replicas, because each replica reports only what it knows. A leader's
-# peer metrics count only while it leads. Series of a node that does not answer end at the next scrape, so no
+# peer metrics count only while it leads. Series of an unresponsive node end at the next scrape, so no
 # rule uses a dead node's last values.
 
 groups:
   - name: flotilla-leaders
     rules:
-      # The balancer reports every group, so the value is 0 even if no replica answers. Waits one minute,
+      # The balancer reports every group, so the value is 0 even if no replica responds. Waits one minute,
       # because only the leader's scrape may be failing. The rule does not use what followers report: a learner or a
-      # removed replica that is cut off still reports its last leader.
+      # removed replica that is partitioned still reports its last leader.
       - alert: FlotillaNoLeader
         expr: |
           (
@@ -36,7 +36,7 @@ groups:
             Prometheus. Until one leads, the group's keys cannot be read or written.
           runbook_url: docs/operate/runbook.md#flotillanoleader
 
-      # A majority answers Prometheus, and no replica knows a leader. 15 s is many times the slowest failover.
+      # Prometheus can scrape a majority, and no replica knows a leader. 15 s is many times the slowest failover.
       - alert: FlotillaNoLeaderSeen
         expr: |
           (count by (group) (flotilla_raft_has_leader) > max by (group) (flotilla_raft_voters) / 2)
@@ -52,7 +52,7 @@ groups:
             leader: they do not reach each other, or cannot elect one. The group's keys cannot be read or written.
           runbook_url: docs/operate/runbook.md#flotillanoleaderseen
 
-      # A rolling restart of three nodes causes two or three campaigns. Campaigns without a winner count too.
+      # A rolling restart of three nodes causes two or three elections. Elections without a winner count too.
       - alert: FlotillaFrequentElections
         expr: group:flotilla_raft_elections:increase15m > 6
         for: 1m
@@ -69,7 +69,7 @@ groups:
     rules:
       # Unreachable peers have a separate alert. 10,000 entries are a fifth of the growth that triggers
       # compaction (limits.compact-entries); a follower whose entries are compacted needs a snapshot. Under load a
-      # healthy follower is some hundred entries behind.
+      # healthy follower is a few hundred entries behind.
       - alert: FlotillaFollowerLagging
         expr: |
           group_peer:flotilla_raft_peer_lag_entries:max > 10000
@@ -113,7 +113,7 @@ groups:
             its node restarts. A group of three stops if it loses one more.
           runbook_url: docs/operate/runbook.md#flotillareplicafailed
 
-      # A cluster in which no group has three voters is taken to be meant so.
+      # If no group has three voters, the lack of redundancy is assumed to be intentional.
       - alert: FlotillaGroupFragile
         expr: |
           max by (job, group) (flotilla_raft_voters and flotilla_raft_is_leader == 1) < 3
@@ -127,7 +127,7 @@ groups:
             The voters of {{ $labels.group }} number {{ $value }}, while other groups have three or more.
           runbook_url: docs/operate/runbook.md#flotillagroupfragile
 
-      # The planner ends this by itself if it can, after its cooldown of ten minutes.
+      # The planner fixes this automatically if it can, after its cooldown of ten minutes.
       - alert: FlotillaSiteHoldsMajority
         expr: max by (site) (flotilla_site_majority_groups) > 0
         for: 15m
@@ -151,7 +151,7 @@ groups:
             The planner gives the nodes in '{{ $labels.site }}' no replica (flotilla_site_listed is {{ $value }}).
           runbook_url: docs/operate/runbook.md#flotillasitenotlisted
 
-      # Only the leader knows. The maximum over time bridges elections.
+      # Only the leader reports this metric. The maximum over time bridges elections.
       - alert: FlotillaTimeAhead
         expr: max by (group) (max_over_time(flotilla_raft_time_ahead_seconds[2m])) > 60
         for: 5m
@@ -180,7 +180,7 @@ groups:
             waits for one.
           runbook_url: docs/operate/runbook.md#flotillaslowfsync
 
-      # Round trip and fsync of a majority: some milliseconds in one data centre. Raise the limit between distant sites.
+      # Round trip and fsync of a majority: a few milliseconds in one data centre. Raise the threshold between distant sites.
       - alert: FlotillaSlowCommits
         expr: group:flotilla_raft_commit_duration_seconds:p99_rate5m > 0.25
         for: 10m
@@ -243,7 +243,7 @@ groups:
             {{ $value | humanizePercentage }} of the quota on '{{ $labels.quota }}' are used. When it is full, it refuses writes.
           runbook_url: docs/operate/runbook.md#flotillaquotanearlyfull
 
-      # A queue that is being drained is full only now and then, so refusals count too.
+      # A queue that is being drained is full only intermittently, so rejections count too.
       - alert: FlotillaQuotaFull
         expr: |
           max by (quota) (increase(flotilla_quota_refused_writes_total[2m])) > 0
@@ -256,7 +256,7 @@ groups:
           description: Writes that add bytes under '{{ $labels.quota }}' are refused, {{ $value | printf "%.0f" }} in the last two minutes. Reads, deletes and all other keys work.
           runbook_url: docs/operate/runbook.md#flotillaquotafull
 
-      # Libraries swallow these errors, so one refusal is enough. `flotilla status` shows it for the same ten minutes.
+      # Libraries swallow these errors, so one rejection is enough. `flotilla status` shows it for the same ten minutes.
       - alert: FlotillaLimitExceeded
         expr: sum by (limit) (increase(flotilla_redis_limit_exceeded_total[10m])) > 0
         for: 1m
@@ -281,7 +281,7 @@ groups:
             {{ $labels.group }} keeps {{ $value | humanize }} revisions. Its history grows until it is compacted.
           runbook_url: docs/operate/runbook.md#flotillahistorylong
 
-      # Nodes report this, so it also fires when no agent runs. Only replicas of meta count, because they know its time.
+      # Nodes report this, so it also fires when no backup service runs. Only replicas of meta count, because they know its time.
       # The age is +Inf until the first backup is complete. The second half is for nodes of release 0.3.
       - alert: FlotillaBackupOld
         expr: |
@@ -332,8 +332,8 @@ groups:
             {{ $value | humanizePercentage }} of the requests to {{ $labels.group }} have failed for five minutes.
           runbook_url: docs/operate/runbook.md#flotillaerrorratio
 
-      # The same as callers see it. One failed request to a group may stand for thousands of Redis's commands, and a
-      # command that gives up on a busy key fails no request.
+      # The error ratio as clients see it. One failed request to a group may stand for thousands of Redis commands, and a
+      # command that gives up on a contended key fails no request.
       - alert: FlotillaOperationsFail
         expr: |
           sum by (protocol) (protocol_outcome:flotilla_balancer_operations:rate5m{outcome="failed"} > 0.1)
@@ -348,7 +348,7 @@ groups:
             minutes.
           runbook_url: docs/operate/runbook.md#flotillaoperationsfail
 
-      # Twice the window, so that one election does not fire. With few operations, a single one would be the percentile.
+      # Twice the window, so that one election does not fire. With few operations, a single one would determine the p99.
       - alert: FlotillaOperationsSlow
         expr: |
           protocol:flotilla_balancer_operation_duration_seconds:p99_rate5m > 1
@@ -363,7 +363,7 @@ groups:
             One in a hundred operations of {{ $labels.protocol }} clients takes {{ $value | humanizeDuration }} or more.
           runbook_url: docs/operate/runbook.md#flotillaoperationsslow
 
-      # Open or half open: an open breaker lets a few requests try after 100 ms. One success closes it, so a minute means
+      # Open or half open: an open breaker admits a few trial requests after 100 ms. One success closes it, so a minute means
       # that none succeeded. Its state changes only with requests, so the rule requires traffic.
       - alert: FlotillaBreakerOpen
         expr: |
@@ -393,7 +393,7 @@ groups:
             {{ $value | printf "%.1f" }} requests a second get 429 from {{ $labels.instance }}: too many are in flight.
           runbook_url: docs/operate/runbook.md#flotillabalanceroverloaded
 
-      # Either no move has ended for five minutes although slots are left, or one move has lasted that long.
+      # Either no slot migration has finished for five minutes although slots are left, or one has lasted that long.
       - alert: FlotillaMoveStuck
         expr: |
           max by (job) (flotilla_move_slots_left)
@@ -411,8 +411,8 @@ groups:
             for five minutes or more.
           runbook_url: docs/operate/runbook.md#flotillamovestuck
 
-      # The locks of an abandoned transaction end within five seconds. Only a leader reports the age, and the minute
-      # lets an election in the deciding group pass.
+      # The locks of an abandoned transaction are released within five seconds. Only a leader reports the age, and the minute
+      # allows for an election in the primary key's group.
       - alert: FlotillaLockStuck
         expr: max by (group) (flotilla_txn_oldest_lock_seconds) >= 10
         for: 1m
@@ -464,7 +464,7 @@ groups:
 
   - name: flotilla-processes
     rules:
-      # The cluster has already waited before it says so.
+      # The cluster has already waited before it marks a node as degraded.
       - alert: FlotillaNodeDegraded
         expr: min by (node) (flotilla_health_score) and max by (node) (flotilla_health_degraded) == 1
         for: 1m
@@ -515,7 +515,7 @@ groups:
             another balancer cannot connect.
           runbook_url: docs/operate/runbook.md#flotillabalancerdown
 
-      # The live balancers report the others, also those that Prometheus does not scrape. One that is cut off reports itself as up.
+      # The live balancers report the others, also those that Prometheus does not scrape. One that is partitioned reports itself as up.
       - alert: FlotillaBalancerMissing
         expr: min by (balancer) (flotilla_balancer_member_up) == 0
         for: 1m
@@ -554,7 +554,7 @@ groups:
             {{ $labels.instance }} ({{ $labels.job }}) uses {{ $value | humanizePercentage }} of its file descriptors.
           runbook_url: docs/operate/runbook.md#flotillatoomanyopenfiles
 
-      # Measured after collections, so garbage does not count. Above 90 % the process collects all the time; without
+      # Measured after GC, so garbage does not count. Above 90 % the process runs GC constantly; without
       # memory it exits.
       - alert: FlotillaHeapNearlyFull
         expr: job_instance:jvm_gc_live_data_size:ratio > 0.85

@@ -7,7 +7,7 @@
 groups:
   - name: flotilla-requests
     rules:
-      # Operations are what callers send. Requests are what balancers then send to groups, after merging and caching.
+      # Operations are what clients send. Requests are what balancers then send to groups, after batching and caching.
       - record: protocol_kind:flotilla_balancer_operations:rate1m
         expr: sum by (protocol, kind) (rate(flotilla_balancer_operations_total[1m]))
 
@@ -24,8 +24,8 @@ groups:
       - record: group:flotilla_balancer_requests:rate5m
         expr: sum by (group) (rate(flotilla_balancer_requests_total[5m]))
 
-      # Failed requests, without callers' mistakes: malformed, too large, beyond a quota, or retried after the session expired. A
-      # compare-and-set that finds another value is an answer, not a failure.
+      # Failed requests, excluding client errors: malformed, too large, beyond a quota, or retried after the session expired. A
+      # compare-and-set that finds another value is a result, not a failure.
       - record: group:flotilla_balancer_failures:rate5m
         expr: |
           sum by (group) (
@@ -48,7 +48,7 @@ groups:
 
   - name: flotilla-raft
     rules:
-      # Campaigns, not pre-votes: a node that is cut off repeats its pre-vote for ever.
+      # Elections, not pre-votes: a node that is partitioned repeats its pre-vote indefinitely.
       - record: group:flotilla_raft_elections:increase15m
         expr: sum by (group) (increase(flotilla_raft_elections_total[15m]))
 
@@ -101,8 +101,8 @@ groups:
 
   - name: flotilla-process
     rules:
-      # Nodes report the busy share since their start. Multiplied by uptime, it gives busy seconds; their rate over a minute
-      # is the current share. It is negative after a restart only.
+      # Nodes report their utilization since their start. Multiplied by uptime, it gives busy seconds; their rate over a minute
+      # is the current utilization. It is negative after a restart only.
       - record: node:flotilla_node_loop_busy:ratio1m
         expr: |
           clamp(
@@ -134,7 +134,7 @@ groups:
               / (process_files_max_files{job=~"flotilla-node|flotilla-balancer"} > 0)
           )
 
-      # Use of the old generation after its last collection, so without garbage.
+      # Usage of the old generation after the last GC, so without garbage.
       - record: job_instance:jvm_gc_live_data_size:ratio
         expr: |
           max by (job, instance) (
