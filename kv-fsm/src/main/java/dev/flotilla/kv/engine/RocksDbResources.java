@@ -145,11 +145,20 @@ public final class RocksDbResources implements AutoCloseable {
   }
 
   Cache cache() {
+    checkOpen();
     return cache;
   }
 
   WriteBufferManager writeBufferManager() {
+    checkOpen();
     return writeBufferManager;
+  }
+
+  /** RocksDB does not check native handles, so using a closed one would crash the process. */
+  private void checkOpen() {
+    if (!writeBufferManager.isOwningHandle()) {
+      throw new IllegalStateException("the shared RocksDB resources are closed");
+    }
   }
 
   @Override

@@ -14,38 +14,29 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import org.junit.jupiter.api.AfterAll;
-import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 class RocksDbEngineTest extends KvEngineContract {
   private static final String STORE = "groups/g1/state";
-  private static RocksDbResources resources;
 
   @TempDir private Path root;
 
-  @BeforeAll
-  static void shareResources() {
-    resources = new RocksDbResources();
-  }
-
-  @AfterAll
-  static void closeResources() {
-    resources.close();
-  }
+  @AutoClose private final RocksDbResources resources = new RocksDbResources();
 
   @Override
   KvEngine open() {
     return new RocksDbEngine(root, STORE, resources);
   }
 
-  /** One beside it. */
   final KvEngine otherStore() {
     return new RocksDbEngine(root, "groups/g2/state", resources);
   }
 
-  /** A cache in front forgets its records once they are written here. */
+  /**
+   * Required because the write-back cache may drop records once they are written to this engine.
+   */
   @Test
   void aScanOfASeriesSeesWhatAnotherThreadHasWrittenBeforeIt() {
     try (KvEngine engine = otherStore()) {
@@ -60,7 +51,7 @@ class RocksDbEngineTest extends KvEngineContract {
     }
   }
 
-  /** Closing drops the memtable: what comes back is what reached the files. */
+  /** Simulates a crash. Closing discards the memtable, so only flushed data survives. */
   @Override
   void crash(KvEngine engine) {
     engine.close();
@@ -93,7 +84,10 @@ class RocksDbEngineTest extends KvEngineContract {
     }
   }
 
-  /** H33, H42: the states the disk can be in when an install is cut off, one by one. */
+  /**
+   * H33, H42: this test and the next recreate the disk states that an interrupted install can
+   * leave.
+   */
   @Test
   void h42_anInstallCutOffBeforeTheSwitchLeavesTheOldState() throws Exception {
     String checkpoint = checkpointOf("new");
@@ -135,6 +129,17 @@ class RocksDbEngineTest extends KvEngineContract {
     }
   }
 
+  /** RocksDB would use the freed native objects, and crash the process. */
+  @Test
+  void noStoreOpensAfterTheSharedResourcesAreClosed() {
+    RocksDbResources closed = new RocksDbResources();
+    closed.close();
+
+    assertThatThrownBy(() -> new RocksDbEngine(root, "late", closed))
+        .isInstanceOf(IllegalStateException.class)
+        .hasMessageContaining("closed");
+  }
+
   @Test
   void aFirstOpeningCutOffBeginsAgain() throws Exception {
     Path home = root.resolve("another/state");
@@ -165,7 +170,7 @@ class RocksDbEngineTest extends KvEngineContract {
         .hasMessageContaining("no ACTIVE");
   }
 
-  /** Only a first start that was interrupted may delete what it finds. */
+  /** Existing files may be deleted only after an interrupted first start. */
   @Test
   void aStoreWhoseActiveFileIsLostKeepsItsData() throws Exception {
     Path home = root.resolve(STORE);

@@ -5,7 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
@@ -19,6 +21,8 @@ final class IsolationTest {
           "System\\.set(In|Out|Err|Property)\\(|(Locale|TimeZone)\\.setDefault\\("
               + "|\\(Logger\\) LoggerFactory|LogFiles\\.(start|stop)\\("
               + "|Fuzzer\\.of\\(|FuzzedMessages\\.");
+  private static final Pattern SUPERCLASS = Pattern.compile("Test\\s+extends (\\w+)");
+  private static final Pattern STATIC_LIFECYCLE = Pattern.compile("@(Before|After)All\\s+static");
   private static final Pattern RUNS_ALONE = Pattern.compile("(?m)^@(Isolated|Tag\\(\"slow\"\\))");
 
   @Test
@@ -37,6 +41,25 @@ final class IsolationTest {
 
     assertThat(concurrent).isNotEmpty();
     assertThat(unsafe).as("classes that need @Isolated").isEmpty();
+  }
+
+  /** A test class and its subclass may run at the same time, and they share static fields. */
+  @Test
+  void aClassWithSubclassesHasNoStaticLifecycleMethods() throws IOException {
+    Sources sources = new Sources(Path.of(".."));
+    Set<String> superclasses = new HashSet<>();
+    Set<String> withStaticLifecycle = new HashSet<>();
+    for (String file : sources.files()) {
+      if (file.matches("[^/]+/src/test/java/.*\\.java") && runsConcurrently(sources, file)) {
+        String source = sources.read(file);
+        SUPERCLASS.matcher(source).results().forEach(match -> superclasses.add(match.group(1)));
+        if (STATIC_LIFECYCLE.matcher(source).find()) {
+          withStaticLifecycle.add(file.replaceAll(".*/|\\.java", ""));
+        }
+      }
+    }
+
+    assertThat(withStaticLifecycle).isNotEmpty().doesNotContainAnyElementsOf(superclasses);
   }
 
   private static boolean runsConcurrently(Sources sources, String file) throws IOException {
