@@ -100,9 +100,8 @@ class ReplicationTest {
 
   @Test
   void h18TheAnswerToAHeartbeatOfAnEarlierTermNamesNoRound() {
-    // Found by a random schedule: the deposed leader may lead the follower's term when the answer
-    // arrives, and would
-    // take the old round's number for one of its own.
+    // The deposed leader may have won the follower's term by the time the reply arrives, and would
+    // mistake the old round number for a current one.
     TestReplica follower = TestReplica.of(3, 1, 2, 3);
     follower.receive(new Message.VoteRequest(2, 3, 6, 0, 0, false));
     assertThat(sent(follower.receive(new Heartbeat(1, 3, 5, 58, 0))))
@@ -151,9 +150,12 @@ class ReplicationTest {
     assertThat(more.getFirst().entries()).as("the backlog in one").hasSize(2);
 
     TestReplica bytes = TestReplica.settledLeaderOfThree();
-    for (int i = 0; i < 2; i++) {
-      bytes.propose(900);
+    for (int i = 0; i < 4; i++) {
+      bytes.propose(1_500);
     }
+    assertThat(only(sent(bytes.take()), AppendEntries.class).stream().filter(m -> m.to() == 2))
+        .as("two appends fill the 3,000 bytes")
+        .hasSize(2);
     bytes.step(new Input.PeerUnreachable(3));
     bytes.take();
     bytes.acknowledge(2, 3);

@@ -24,11 +24,10 @@ final class SeededStreamsTest {
     assertThat(drawn).hasSize(10_000);
   }
 
-  /** The draws are part of what a seed means: a replay must see the same ones for ever. */
+  /** A seed must yield the same numbers in every version, so that runs stay reproducible. */
   @Test
   void drawsDoNotChangeWithTheVersion() {
-    assertThat(new SeededStreams(1).stream("a").nextInt(1_000_000))
-        .isEqualTo(new SeededStreams(1).stream("a").nextInt(1_000_000));
+    assertThat(new SeededStreams(1).stream("a").nextLong()).isEqualTo(0x1849a95d7c45d775L);
   }
 
   @Test
