@@ -274,7 +274,7 @@ public final class Network implements AutoCloseable {
    * call back on any thread.
    */
   public NettyChannelBuilder channelBuilder(NodeAddress address, EventLoop loop) {
-    NettyChannelBuilder builder = plainChannelBuilder(address, loop);
+    NettyChannelBuilder builder = commonChannelBuilder(address, loop);
     return credentials == null
         ? builder.usePlaintext()
         : builder
@@ -297,7 +297,7 @@ public final class Network implements AutoCloseable {
     return channel;
   }
 
-  private NettyChannelBuilder plainChannelBuilder(NodeAddress address, EventLoop loop) {
+  private NettyChannelBuilder commonChannelBuilder(NodeAddress address, EventLoop loop) {
     return address
         .literalAddress()
         .map(NettyChannelBuilder::forAddress)

@@ -19,7 +19,7 @@ import java.util.List;
 /**
  * The benchmark parts that measure moves (slot migrations), backups, continuous log archiving and
  * exports on a preloaded cluster: how fast they are, and how much they slow concurrent writes (HTTP
- * form posts). {@code run.turns()} schedules the trials (measured runs), each of which yields a
+ * form posts). {@code run.runner()} schedules the trials (measured runs), each of which yields a
  * {@code Reading}, and {@code awaitQuiet} lets earlier trials' compactions finish. A {@code
  * BACKUP_BESIDE_} trial is the backup whose speed is the baseline for a move or an export.
  */
@@ -67,7 +67,7 @@ final class BackgroundParts {
     groups.remove("first");
     groups.await("the first group is removed", GroupsApi.Progress::done);
     preload();
-    run.turns()
+    run.runner()
         .runRounds(
             run.timing().rounds,
             round -> {
@@ -112,7 +112,7 @@ final class BackgroundParts {
 
   void measureBackup() throws IOException, InterruptedException {
     preload();
-    run.turns()
+    run.runner()
         .runRoundRobin(
             List.of(GrowthTrial.WITHOUT_BACKUP, GrowthTrial.DURING_BACKUP),
             (round, kind) -> {
@@ -130,7 +130,7 @@ final class BackgroundParts {
 
   void measureArchiving() throws IOException, InterruptedException {
     preload();
-    run.turns()
+    run.runner()
         .runRoundRobin(
             List.of(GrowthTrial.WITHOUT_ARCHIVE, GrowthTrial.DURING_ARCHIVE),
             (round, kind) -> {
@@ -147,7 +147,7 @@ final class BackgroundParts {
 
   void measureExport() throws IOException, InterruptedException {
     preload();
-    run.turns()
+    run.runner()
         .runRoundRobin(
             List.of(GrowthTrial.BACKUP_BESIDE_EXPORT, GrowthTrial.EXPORT),
             (round, kind) -> measureCopy(kind, round));

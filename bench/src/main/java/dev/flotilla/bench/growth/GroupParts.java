@@ -22,7 +22,9 @@ import tools.jackson.databind.JsonNode;
 
 /**
  * The benchmark parts that measure how write throughput changes with the number of groups, both on
- * shared and on dedicated nodes. Writes use the Java client's native gRPC stream.
+ * shared and on dedicated nodes. Writes go directly to the nodes over the Java client's gRPC
+ * streams ({@link NativeDrivers}). {@link Scale} holds the default client count and value size of
+ * all benchmarks.
  *
  * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
  */
@@ -41,7 +43,7 @@ record GroupParts(GrowthRun run) {
       WriteLoad toMany = new WriteLoad(manyDrivers, data(), Scale.CLIENTS, LEAD_IN_SECONDS);
       warmUp(many, toMany, run.timing().warmup);
       warmUp(one, toOne, run.shortWarmUpSeconds());
-      run.turns()
+      run.runner()
           .runRoundRobin(
               List.of(GrowthTrial.ONE_GROUP, GrowthTrial.MANY_GROUPS),
               (round, kind) -> {
@@ -80,7 +82,7 @@ record GroupParts(GrowthRun run) {
       for (JsonNode node : cluster.processList().path("nodes")) {
         run.testbed().cgroups.limitCpu(share, node.required("pid").asLong());
       }
-      run.turns()
+      run.runner()
           .runRoundRobin(
               counts,
               (round, count) -> {
@@ -113,7 +115,7 @@ record GroupParts(GrowthRun run) {
   /** Runs the load while all other systems of the benchmark are paused. */
   private void warmUp(Deployment cluster, WriteLoad load, double seconds)
       throws IOException, InterruptedException {
-    double rate = run.turns().runIsolated(cluster.pids(), () -> load.run(seconds)).perSecond();
+    double rate = run.runner().runIsolated(cluster.pids(), () -> load.run(seconds)).perSecond();
     run.testbed().log.print("warmed up over the native stream, %,.0f a second", rate);
   }
 

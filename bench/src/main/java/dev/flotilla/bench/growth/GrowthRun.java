@@ -22,12 +22,15 @@ import java.util.List;
  * The context that the parts of the scalability benchmark ({@code bench/run growth}) share for one
  * build: a warm single-group cluster, and helpers that run and store trials (measured runs). A
  * {@code Reading} is a trial's raw result. A {@code Sample} is its stored form, labelled with the
- * experiment, the subject (product) and the variant (setup).
+ * experiment, the subject (product) and the variant (setup). A {@link GrowthTrial} names one
+ * combination of these labels.
  *
- * @param turns runs the trials, one system at a time
+ * @param testbed starts and owns the systems' processes
+ * @param runner runs the trials, one system at a time
+ * @param timing the number of rounds, and the seconds of each trial and of the warm-up
  * @param keys the number of keys in the fully loaded cluster
  */
-record GrowthRun(Testbed testbed, TrialRunner turns, Timing timing, int keys) {
+record GrowthRun(Testbed testbed, TrialRunner runner, Timing timing, int keys) {
   private static final String INITIAL_WARM_UP = "the first warm-up";
   private static final String COMPILER_CPU_COLUMN = "compilers, % of a core";
 
@@ -56,7 +59,7 @@ record GrowthRun(Testbed testbed, TrialRunner turns, Timing timing, int keys) {
    */
   WarmUpCurve warmUp(Deployment cluster) throws IOException, InterruptedException {
     WarmUpCurve curve =
-        turns.runIsolated(
+        runner.runIsolated(
             cluster.pids(),
             () -> WarmUpCurve.measure(formLoad(cluster)::writes, timing.warmup, Double.MAX_VALUE));
     testbed.log.print("warmed up by form writes, a second: %s", curve.rates());
@@ -113,17 +116,17 @@ record GrowthRun(Testbed testbed, TrialRunner turns, Timing timing, int keys) {
               COMPILER_CPU_COLUMN, 100 * used / (System.nanoTime() - startNanos));
         };
     Sample sample =
-        turns.runTrial(
+        runner.runTrial(
             experiment,
             round,
             seconds,
             new Candidate(subject, variant, system.pids(), instrumented));
-    turns.add(List.of(sample));
+    runner.add(List.of(sample));
     return sample;
   }
 
   /** Stores a result that the caller has measured. */
   void add(GrowthTrial kind, int round, Reading reading) throws IOException {
-    turns.add(kind.experiment, round, kind.subject, kind.title, reading);
+    runner.add(kind.experiment, round, kind.subject, kind.title, reading);
   }
 }

@@ -53,7 +53,7 @@ record LightLoadParts(GrowthRun run) {
     for (Competitor competitor : competitors) {
       competitor.load.run(Math.max(1, (int) run.shortWarmUpSeconds() / 2));
     }
-    run.turns()
+    run.runner()
         .runRoundRobin(
             competitors,
             (round, competitor) ->
@@ -115,7 +115,7 @@ record LightLoadParts(GrowthRun run) {
     Deployment etcd = etcd();
     Duration length = Timing.duration(IDLE_DURATION_FACTOR * run.timing().seconds);
     Thread.sleep(length); // Let the previous load age out of the nodes' health statistics.
-    run.turns()
+    run.runner()
         .runRounds(
             run.timing().rounds,
             round -> {

@@ -12,11 +12,11 @@ import dev.flotilla.bench.testbed.Scale;
 import java.io.IOException;
 
 /**
- * The benchmark part that measures plain writes and reads, sent as HTTP form posts to a warmed-up
- * cluster, for comparing two builds.
+ * The benchmark part that measures single-key writes and reads, for comparing two builds. The
+ * {@code wrk} tool sends them as HTTP form posts to a warmed-up cluster. Each trial (measured run)
+ * is isolated by pausing all other clusters, and is stored as a {@link Sample}.
  *
- * @param run the context that all parts share, whose {@code turns()} schedules the trials (measured
- *     runs), and isolates them by pausing all other clusters
+ * @param run the context that all parts share
  */
 record RequestsPart(GrowthRun run) {
 
@@ -30,11 +30,11 @@ record RequestsPart(GrowthRun run) {
     // reads make the JVMs recompile shared code.
     forms.checkedReads(seconds);
     forms.writes(seconds);
-    run.turns()
+    run.runner()
         .runRounds(
             run.timing().rounds,
             round ->
-                run.turns()
+                run.runner()
                     .runIsolated(
                         cluster.pids(),
                         () -> {
@@ -47,6 +47,7 @@ record RequestsPart(GrowthRun run) {
       Experiment experiment, int round, Deployment cluster, Reading.Generator load)
       throws IOException, InterruptedException {
     int seconds = run.timing().wholeSeconds();
+    // Only one setup is measured, so its label is empty.
     return run.runTrial(experiment, round, seconds, Subject.FLOTILLA, "", cluster, load);
   }
 }

@@ -11,7 +11,8 @@ import java.util.Set;
  * warm cluster. Because the machine's speed drifts, the warm cluster is measured again in each
  * round. The first round uses the warm cluster's own warm-up instead of starting a new cluster.
  *
- * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
+ * @param run the shared context, whose {@code turns()} schedules the trials (measured runs), and
+ *     whose {@code formLoad} posts HTTP forms to a cluster's balancer
  */
 record WarmUpTimePart(GrowthRun run) {
   private static final double GOAL_FRACTION = 0.9;
@@ -19,7 +20,7 @@ record WarmUpTimePart(GrowthRun run) {
   void measure() throws IOException, InterruptedException {
     Deployment warm = run.testbed().get(Kind.FLOTILLA);
     WarmUpCurve first = run.warmUp(warm);
-    run.turns()
+    run.runner()
         .runRounds(
             run.timing().rounds,
             round -> {
@@ -36,11 +37,14 @@ record WarmUpTimePart(GrowthRun run) {
             });
   }
 
-  /** Measures a new cluster's throughput over time, while all other systems are paused. */
+  /**
+   * Measures a new cluster's throughput over time, while the benchmark's other servers, such as the
+   * warm cluster, are suspended.
+   */
   private WarmUpCurve measureNewCluster(double goal) throws IOException, InterruptedException {
     Deployment cluster = run.testbed().startFlotilla("--groups=1");
     WarmUpCurve curve =
-        run.turns()
+        run.runner()
             .runIsolated(
                 cluster.pids(),
                 () ->

@@ -43,13 +43,14 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>A {@link Candidate} pairs a system with a load, and a {@link Reading} is the result of running
  * that load once. Commands that copy all keys are reported under {@link Experiment#COPIES}.
  *
- * @param turns runs the measurements and stores the results
+ * @param runner runs the measurements and stores the results
  * @param commands runs the CLI commands. Its directory holds the data files and backups, and
  *     outlives the cluster
+ * @param values generates each value from a number
  */
 record BackupRun(
     Testbed testbed,
-    TrialRunner turns,
+    TrialRunner runner,
     Processes commands,
     Timing timing,
     int keys,
@@ -152,7 +153,7 @@ record BackupRun(
             return timed(operations, startNanos, peak);
           }
         };
-    turns.measureOneOff(experiment, new Candidate(Subject.FLOTILLA, variant, List.of(), up));
+    runner.measureOneOff(experiment, new Candidate(Subject.FLOTILLA, variant, List.of(), up));
     // The testbed registers a cluster that was started with custom options as SERVERS.
     return testbed.get(Kind.SERVERS);
   }
@@ -167,12 +168,13 @@ record BackupRun(
 
   private Reading importLines(Deployment cluster, Path file)
       throws IOException, InterruptedException {
+    // With --partial, the import accepts a file that is not a complete export.
     return command(cluster, file("output"), "import", "--partial", file.toString());
   }
 
   private void measureCommand(Deployment cluster, String variant, Reading.Generator command)
       throws IOException, InterruptedException {
-    turns.measureOneOff(Experiment.COPIES, new Candidate(variant, cluster, command));
+    runner.measureOneOff(Experiment.COPIES, new Candidate(variant, cluster, command));
   }
 
   private Reading backUp(Deployment cluster, Path backupDirectory)
@@ -221,7 +223,7 @@ record BackupRun(
     client.run(writes, timing.warmup, 1);
     Reading.Generator load =
         _ -> client.run(writes, LEAD_IN_SECONDS, timing.seconds).requireNoFailures();
-    turns.runRoundRobin(
+    runner.runRoundRobin(
         List.of(WITHOUT_ARCHIVING, WITH_ARCHIVING),
         (round, variant) -> {
           if (variant.equals(WITH_ARCHIVING)) {
@@ -233,8 +235,8 @@ record BackupRun(
   }
 
   private void runTrial(int round, Candidate candidate) throws IOException, InterruptedException {
-    turns.add(
-        List.of(turns.runTrial(Experiment.ARCHIVING, round, timing.wholeSeconds(), candidate)));
+    runner.add(
+        List.of(runner.runTrial(Experiment.ARCHIVING, round, timing.wholeSeconds(), candidate)));
   }
 
   /**

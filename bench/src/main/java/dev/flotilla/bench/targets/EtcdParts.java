@@ -24,17 +24,19 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The benchmarks that compare Flotilla with etcd: over HTTP (Flotilla's form posts against etcd's
- * JSON gateway), over etcd's gRPC API, and as the store of a Kubernetes API server. The numbers
- * passed to the runner are the lengths of warm-ups and trials in seconds, or 0 for a fixed amount
- * of work. A {@link Reading} is the result of one trial. Checked reads verify their responses.
+ * The parts of the benchmark suite that compare Flotilla with etcd: over HTTP (Flotilla's form
+ * posts against etcd's JSON gateway), over etcd's gRPC API, and as the store of a Kubernetes API
+ * server. The numbers passed to the runner are the lengths of warm-ups and trials in seconds, or 0
+ * for a fixed amount of work. A {@link Reading} is the result of one trial, and a {@link Sample} is
+ * its stored form, labelled with the measured system (the subject). Checked reads verify their
+ * responses.
  *
- * @param turns runs the measurements, one system at a time, and stores the results
+ * @param runner runs the measurements, one system at a time, and stores the results
  * @param scale the size of the run, which is smaller for a quick run (a smoke test)
  * @param kubeApiServer the path of the {@code kube-apiserver} executable
  */
 record EtcdParts(
-    Testbed testbed, TrialRunner turns, JavaClients clients, Scale scale, String kubeApiServer) {
+    Testbed testbed, TrialRunner runner, JavaClients clients, Scale scale, String kubeApiServer) {
   // The names of warm-ups that several benchmarks share. Each runs only once per cluster.
   static final String HTTP_WRITES_WARM_UP = "HTTP writes";
   static final String HTTP_READS_WARM_UP = "HTTP reads";
@@ -50,27 +52,27 @@ record EtcdParts(
   void measureHttp() throws IOException, InterruptedException {
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
     Deployment etcd = testbed.get(Kind.ETCD);
-    turns.warmUp(
+    runner.warmUp(
         flotilla, "all keys", 1, clients.load(Kind.FLOTILLA, FlotillaDrivers.NATIVE_GRPC, Mix.SET));
-    turns.warmUp(
+    runner.warmUp(
         etcd, "all keys", 1, clients.load(Kind.ETCD, EtcdDrivers.GRPC_SHARED_CHANNEL, Mix.SET));
     int keys = scale.reduceIfQuick(Scale.KEYS);
     Wrk forms = new Wrk(flotilla.processes, flotilla.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
     Wrk json = new Wrk(etcd.processes, etcd.etcdLeader(), Wrk.JSON, keys, Scale.VALUE_BYTES);
 
-    turns.warmUp(flotilla, HTTP_WRITES_WARM_UP, 90, forms::writes);
-    turns.warmUp(flotilla, "smaller values", 3, forms::writes);
+    runner.warmUp(flotilla, HTTP_WRITES_WARM_UP, 90, forms::writes);
+    runner.warmUp(flotilla, "smaller values", 3, forms::writes);
     List<Sample> writes =
-        turns.measure(
+        runner.measure(
             Experiment.HTTP_WRITES,
             4,
             List.of(
                 new Candidate(Subject.FLOTILLA, flotilla, forms::writes),
                 new Candidate(Subject.ETCD, etcd, json::writes)));
-    turns.warmUp(flotilla, HTTP_READS_WARM_UP, 15, forms::checkedReads);
-    turns.warmUp(flotilla, "checked reads", 2, forms::checkedReads);
-    turns.warmUp(etcd, "checked reads", 1, json::checkedReads);
-    turns.measure(
+    runner.warmUp(flotilla, HTTP_READS_WARM_UP, 15, forms::checkedReads);
+    runner.warmUp(flotilla, "checked reads", 2, forms::checkedReads);
+    runner.warmUp(etcd, "checked reads", 1, json::checkedReads);
+    runner.measure(
         Experiment.HTTP_READS,
         4,
         List.of(
@@ -85,13 +87,13 @@ record EtcdParts(
             .toArray();
     double halfEtcdRate = rates[rates.length / 2] / 2;
     // Warm up at the full rate, so that the load generator's own code is JIT-compiled.
-    turns.warmUp(
+    runner.warmUp(
         flotilla,
         "the form driver",
         4,
         clients.load(Kind.FLOTILLA, FlotillaDrivers.HTTP_FORM, Mix.SET));
-    turns.warmUp(etcd, "the JSON driver", 4, clients.load(Kind.ETCD, EtcdDrivers.JSON, Mix.SET));
-    turns.measure(
+    runner.warmUp(etcd, "the JSON driver", 4, clients.load(Kind.ETCD, EtcdDrivers.JSON, Mix.SET));
+    runner.measure(
         Experiment.OPEN_LOOP,
         7,
         List.of(
@@ -114,7 +116,7 @@ record EtcdParts(
     measureCalls(Experiment.GRPC_PUTS, "Put", PUT, 4);
     RangeRequest range = RangeRequest.newBuilder().setKey(KEY).build();
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
-    turns.warmUp(
+    runner.warmUp(
         flotilla,
         "ranges",
         12,
@@ -125,7 +127,7 @@ record EtcdParts(
   private void warmUpPuts() throws IOException, InterruptedException {
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
     int seconds = flotilla.completedWarmUps.contains(HTTP_WRITES_WARM_UP) ? 30 : 90;
-    turns.warmUp(
+    runner.warmUp(
         flotilla,
         "puts",
         seconds,
@@ -141,7 +143,7 @@ record EtcdParts(
         H2load.grpc(flotilla.processes, flotilla.etcdAddress(), method, request, minResponseBytes);
     H2load etcdLoad =
         H2load.grpc(etcd.processes, etcd.etcdLeader(), method, request, minResponseBytes);
-    turns.measure(
+    runner.measure(
         experiment,
         4,
         List.of(
@@ -153,7 +155,7 @@ record EtcdParts(
     warmUpPuts();
     Deployment flotilla = testbed.get(Kind.FLOTILLA);
     Deployment etcd = testbed.get(Kind.ETCD);
-    turns.measure(
+    runner.measure(
         Experiment.KUBERNETES,
         2,
         List.of(
@@ -173,7 +175,7 @@ record EtcdParts(
     Deployment server =
         testbed.start(kind, new KubernetesStarter(kubeApiServer, address, kind.portOffset));
     H2load creates = KubernetesStarter.configMapLoad(server);
-    turns.warmUp(
+    runner.warmUp(
         server,
         "creates",
         0,

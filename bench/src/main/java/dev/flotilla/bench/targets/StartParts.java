@@ -23,9 +23,10 @@ import tools.jackson.databind.JsonNode;
  * The benchmark parts that kill or start processes: the failover time, and the throughput right
  * after a cold start.
  *
- * @param turns runs the measurements, one system at a time, and stores the results
+ * @param runner runs the measurements, one system at a time, and stores the result of each as a
+ *     {@link Sample}
  */
-public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
+public record StartParts(Testbed testbed, TrialRunner runner, Scale scale) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   /**
@@ -35,15 +36,16 @@ public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
   public void measureFailover() throws IOException, InterruptedException {
     Deployment cluster = testbed.get(Kind.FLOTILLA);
     List<Sample> samples = new ArrayList<>();
-    turns.runRounds(
+    runner.runRounds(
         scale.rounds() + 2,
         round -> {
           awaitWrite(cluster);
           JsonNode leader = leader(cluster);
           samples.add(
-              // The trial has no fixed duration (0 seconds), no variant label, and no processes
-              // whose resource usage is measured.
-              turns.runTrial(
+              // The measurement has no fixed duration (0 seconds). The candidate is what is
+              // measured: a system, an optional label for the report, the processes whose resource
+              // usage is recorded (none), and the load.
+              runner.runTrial(
                   Experiment.FAILOVER,
                   round,
                   0,
@@ -57,7 +59,7 @@ public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
           Await.until(
               name + " is ready", TIMEOUT, () -> LocalHttp.isReady(leader.path("http").asString()));
         });
-    turns.store(Experiment.FAILOVER, samples);
+    runner.store(Experiment.FAILOVER, samples);
   }
 
   /**
@@ -103,11 +105,12 @@ public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
    */
   void measureColdStart() throws IOException, InterruptedException {
     List<Sample> samples = new ArrayList<>();
-    turns.runRoundRobin(
+    runner.runRoundRobin(
         List.of(Subject.FLOTILLA, Subject.ETCD),
         (round, subject) -> {
           boolean isEtcd = subject == Subject.ETCD;
           Deployment cluster = testbed.get(isEtcd ? Kind.ETCD : Kind.FLOTILLA);
+          // The wrk tool sends HTTP requests: JSON to etcd's gateway, or form posts to Flotilla.
           Wrk wrk =
               new Wrk(
                   cluster.processes,
@@ -116,13 +119,13 @@ public record StartParts(Testbed testbed, TrialRunner turns, Scale scale) {
                   Scale.KEYS,
                   Scale.VALUE_BYTES);
           samples.add(
-              turns.runTrial(
+              runner.runTrial(
                   Experiment.FIRST_SECONDS,
                   round,
                   10,
                   new Candidate(subject, cluster, wrk::writes)));
           testbed.discardAllExcept(Set.of());
         });
-    turns.store(Experiment.FIRST_SECONDS, samples);
+    runner.store(Experiment.FIRST_SECONDS, samples);
   }
 }

@@ -9,7 +9,7 @@ import org.jspecify.annotations.Nullable;
 /** Maps a command to the {@link KeyOperation} that implements it. */
 public final class KeyOperations {
   private static final Map<CommandOperation, KeyOperation> ALL =
-      byMetadata(ValueOperation.values(), CounterOperation.values(), ExpiryOperation.values());
+      byCommandKind(ValueOperation.values(), CounterOperation.values(), ExpiryOperation.values());
 
   private KeyOperations() {}
 
@@ -18,7 +18,7 @@ public final class KeyOperations {
     return ALL.get(CommandOperation.of(command));
   }
 
-  private static Map<CommandOperation, KeyOperation> byMetadata(KeyOperation[]... families) {
+  private static Map<CommandOperation, KeyOperation> byCommandKind(KeyOperation[]... families) {
     Map<CommandOperation, KeyOperation> all = new EnumMap<>(CommandOperation.class);
     for (KeyOperation[] family : families) {
       for (KeyOperation operation : family) {

@@ -51,14 +51,14 @@ final class SnapshotCalls implements AutoCloseable {
   /** The Flotilla cluster that hosts the etcd store. */
   private final HostCluster host;
 
-  private final String cluster;
+  private final String clusterId;
   private final Semaphore transferPermits = new Semaphore(MAX_CALLS);
   private final Set<Transfer> running = ConcurrentHashMap.newKeySet();
 
-  SnapshotCalls(EtcdStore store, HostCluster host, String cluster) {
+  SnapshotCalls(EtcdStore store, HostCluster host, String clusterId) {
     this.store = store;
     this.host = host;
-    this.cluster = cluster;
+    this.clusterId = clusterId;
   }
 
   void save(StreamObserver<SnapshotResponse> client) {
@@ -136,7 +136,7 @@ final class SnapshotCalls implements AutoCloseable {
       try (SourceCheckpoint checkpoint = host.checkpoint()) {
         EtcdSnapshotHeader file =
             EtcdSnapshotHeader.newBuilder()
-                .setCluster(cluster)
+                .setCluster(clusterId)
                 .setGroupName(host.groupName())
                 // The feature level is the cluster-wide version that enables new formats.
                 .setLevel(host.featureLevel())

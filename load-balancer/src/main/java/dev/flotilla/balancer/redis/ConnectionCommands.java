@@ -4,8 +4,8 @@ import static dev.flotilla.redis.command.CommandFlag.CHANGES_CONNECTION;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
+import static dev.flotilla.redis.command.CommandFlag.NOT_QUEUED_IN_MULTI;
 import static dev.flotilla.redis.command.CommandFlag.NO_AUTH;
-import static dev.flotilla.redis.command.CommandFlag.RUNS_IN_MULTI;
 import static dev.flotilla.redis.command.CommandFlag.RUNS_WHILE_SUBSCRIBED;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 import static dev.flotilla.redis.command.CommandTrait.RUNS_LOCALLY;
@@ -127,7 +127,7 @@ final class ConnectionCommands {
         STALE,
         FAST,
         NO_AUTH,
-        RUNS_IN_MULTI,
+        NOT_QUEUED_IN_MULTI,
         RUNS_WHILE_SUBSCRIBED);
     local.add(
         "RESET",
@@ -140,7 +140,7 @@ final class ConnectionCommands {
         FAST,
         NO_AUTH,
         CHANGES_CONNECTION,
-        RUNS_IN_MULTI,
+        NOT_QUEUED_IN_MULTI,
         RUNS_WHILE_SUBSCRIBED);
   }
 

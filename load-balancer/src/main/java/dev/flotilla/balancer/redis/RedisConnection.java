@@ -93,7 +93,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   /** After a transient error, delays replies so that the pipeline's rest is rejected too. */
   private final RefusedPipeline refusedPipeline;
 
-  private final @Nullable CloseNotifyDelay closeNotify;
+  private final @Nullable CloseNotifyDelay tlsCloseDelay;
   private State state = State.OPEN;
   private Input input = Input.NOT_STARTED;
   private Wait wait = Wait.NONE;
@@ -125,9 +125,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     this.writer = new ReplyWriter(channel, clients, this::scheduleProcessing);
     this.refusedPipeline =
         new RefusedPipeline(channel.eventLoop(), reader, this::scheduleProcessing);
-    this.closeNotify = tls ? new CloseNotifyDelay(this::hasPendingReplies) : null;
-    if (closeNotify != null) {
-      channel.pipeline().addFirst(closeNotify);
+    this.tlsCloseDelay = tls ? new CloseNotifyDelay(this::hasPendingReplies) : null;
+    if (tlsCloseDelay != null) {
+      channel.pipeline().addFirst(tlsCloseDelay);
     }
     this.graceSinceNanos = now();
     this.recorder = new RedisCommandRecorder(admission.recorder(), clients.metrics(), now());
@@ -473,8 +473,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     } else if (state == State.FINISHING && isIdle()) {
       closeOrLinger();
     }
-    if (closeNotify != null && input != Input.ENDED) {
-      closeNotify.releaseIfDrained();
+    if (tlsCloseDelay != null && input != Input.ENDED) {
+      tlsCloseDelay.releaseIfDrained();
     }
   }
 

@@ -50,7 +50,7 @@ final class NodeThreads {
     this.runtime = runtime;
     this.files = files;
     String name = options.name();
-    runtime.loop().onEvents(addThread(name + "-loop", runtime.loop()::pass, fatal)::wake);
+    runtime.loop().setWakeUp(addThread(name + "-loop", runtime.loop()::pass, fatal)::wake);
     List<? extends ApplyExecutor.Worker> workers = runtime.applier().workers();
     for (int i = 0; i < workers.size(); i++) {
       ApplyExecutor.Worker worker = workers.get(i);

@@ -76,7 +76,7 @@ public final class EventQueue implements ApplyEvent.Listener {
     this.maxPeerBytes = maxPeerBytes;
   }
 
-  void onEvents(Runnable action) {
+  void setWakeUp(Runnable action) {
     wakeUp = action;
   }
 

@@ -82,7 +82,10 @@ public final class NodeLoop {
 
   private final EventQueue.PassInput input = new EventQueue.PassInput();
   private final List<Replica> replicasWithRequests = new ArrayList<>();
+
+  /** The graceful shutdown in progress, which ends by flushing the state machines, or null. */
   private @Nullable ShutdownDrain drain;
+
   private long nextWalCheckNanos;
   private long quietCheckNanos;
   private long writtenAtQuietCheck;
@@ -132,8 +135,8 @@ public final class NodeLoop {
     return !wal.isDirty() && !wal.isUnsealed();
   }
 
-  public void onEvents(Runnable action) {
-    queue.onEvents(action);
+  public void setWakeUp(Runnable action) {
+    queue.setWakeUp(action);
   }
 
   /**

@@ -112,7 +112,7 @@ final class Peer {
       distance.onPong(batch.getPong());
       // If the pong shows that the peer is distant, prompt the pulse link's dialer to connect.
       if (acceptsPulses() && !pulses.isUp()) {
-        dialers.forEach(dialer -> dialer.onLinkDown(pulses));
+        dialers.forEach(dialer -> dialer.onLinkNeeded(pulses));
       }
     }
   }
@@ -180,12 +180,12 @@ final class Peer {
 
   private void onMessagesDown() {
     receiver.onPeerDisconnected(node);
-    dialers.forEach(dialer -> dialer.onLinkDown(messages));
+    dialers.forEach(dialer -> dialer.onLinkNeeded(messages));
   }
 
   private void onPulsesDown() {
     distance.ping();
-    dialers.forEach(dialer -> dialer.onLinkDown(pulses));
+    dialers.forEach(dialer -> dialer.onLinkNeeded(pulses));
   }
 
   /**
@@ -193,6 +193,6 @@ final class Peer {
    * automatically.
    */
   private void onBulkDown() {
-    dialers.forEach(dialer -> dialer.onLinkDown(bulk));
+    dialers.forEach(dialer -> dialer.onLinkNeeded(bulk));
   }
 }

@@ -36,7 +36,11 @@ final class PeerDialer<M extends MessageLite> {
 
   private static final long MAX_YIELD_NANOS = 1_000_000_000L;
 
+  /**
+   * Holds the established stream to the peer, whichever node dialed it, and runs the handshakes.
+   */
   private final PeerLink<M> link;
+
   private final BooleanSupplier isNeeded;
   private final boolean dialsFirst;
   private final Network network;
@@ -86,7 +90,7 @@ final class PeerDialer<M extends MessageLite> {
    * Called when a stream to the peer has ended, whichever node dialed it, or when the link has
    * become necessary.
    */
-  void onLinkDown(PeerLink<?> ended) {
+  void onLinkNeeded(PeerLink<?> ended) {
     if (ended == link) {
       execute(this::dialIfIdle);
     }

@@ -16,8 +16,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * H27, H34, H35, H50: a node that finds its disk damaged. It is repaired by its peers, neither
- * voting nor serving until then, or it does not start; and nothing acknowledged is lost.
+ * H27, H34, H35, H50: a node with a damaged disk either refuses to start, or is repaired by its
+ * peers and neither votes nor serves until then. No acknowledged write is lost.
  */
 @Tag("slow")
 final class DamageTest {
@@ -39,13 +39,13 @@ final class DamageTest {
     return cluster.nodes.get(DAMAGED).disk;
   }
 
-  /** The node is down, and what it wrote is on the platter. */
+  /** Kills the node, keeping everything that it wrote, and returns its disk. */
   private static SimulatedDisk stop(RuntimeCluster cluster) {
     cluster.kill(DAMAGED);
     return damagedDisk(cluster);
   }
 
-  /** It is one of the group's voters again, and has what the others have. */
+  /** Waits until the damaged node is a voter again and has the same state as its peers. */
   private static void awaitRejoined(RuntimeCluster cluster) {
     awaitVoter(cluster);
     assertThat(cluster.read("get k1")).isEqualTo("21");
@@ -152,9 +152,11 @@ final class DamageTest {
     }
   }
 
-  /** H9, H36: a state machine that claims more than the log holds was fed by a log that is gone. */
+  /**
+   * H9, H36: a state machine that is ahead of the log has applied entries from a log that was lost.
+   */
   @Test
-  void aStateAheadOfTheLogIsNotServedBeforeTheGroupHasLetItIn() throws IOException {
+  void aStateAheadOfTheLogMakesTheReplicaRejoinWithANewIdentity() throws IOException {
     try (RuntimeCluster cluster = withWrites(4, 22)) {
       stop(cluster);
       try (RegisterMachine machine =
@@ -166,7 +168,8 @@ final class DamageTest {
         }
         machine.flush();
       }
-      // What the state machine says cannot be checked; that the log does not have it can.
+      // Recovery cannot verify the state machine's contents, but can detect that the log lacks its
+      // entries.
       damagedDisk(cluster).deleteRecursively("wal");
       String before = identity(cluster);
       cluster.start(DAMAGED);
@@ -262,7 +265,10 @@ final class DamageTest {
     }
   }
 
-  /** H50: what it has acknowledged since it rejoined, it did under the identity it has now. */
+  /**
+   * H50: the replica has acknowledged writes under its new identity, so a second data loss needs
+   * yet another identity.
+   */
   @Test
   void damagedAgainBeforeItsNextStartItBecomesAnotherReplicaAgain() throws IOException {
     try (RuntimeCluster cluster = withWrites(10, 600)) {
@@ -282,7 +288,10 @@ final class DamageTest {
     }
   }
 
-  /** Found while running: the process ends with 70, and the next start takes the state for lost. */
+  /**
+   * Damage found at run time makes the process exit with 70, and the next start treats the state as
+   * lost.
+   */
   @Test
   void damageFoundByTheStateMachineEndsTheProcessAndIsRepairedAtTheNextStart() throws IOException {
     try (RuntimeCluster cluster = withWrites(7, 22)) {
@@ -316,7 +325,7 @@ final class DamageTest {
     }
   }
 
-  /** H10, H11: what both of them know is enough, whichever is damaged. */
+  /** H10, H11: either copy of the term and vote is enough if the other is damaged. */
   @Test
   void oneDamagedCopyOfTermAndVoteIsRepairedAndTheReplicaStaysItself() throws IOException {
     try (RuntimeCluster cluster = withWrites(9, 22)) {
@@ -329,7 +338,9 @@ final class DamageTest {
     }
   }
 
-  /** Any bit of any file, under a cluster that goes on. */
+  /**
+   * Flips a random bit in a random file of one node while the rest of the cluster keeps running.
+   */
   @Test
   void aFlippedBitInAnyFileIsHarmlessRepairedOrRefused() throws IOException {
     int refused = 0;

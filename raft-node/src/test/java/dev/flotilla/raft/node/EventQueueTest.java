@@ -75,7 +75,7 @@ final class EventQueueTest {
   void quietMailWakesNobodyAndIsDeliveredWithTheRest() {
     EventQueue queue = new EventQueue(1_000);
     List<String> wakes = new ArrayList<>();
-    queue.onEvents(() -> wakes.add("wake"));
+    queue.setWakeUp(() -> wakes.add("wake"));
     queue.onQuietEvent(new ApplyEvent.Drained());
     assertThat(wakes).isEmpty();
     queue.offerCalls(calls(1, 1));

@@ -12,7 +12,10 @@ public enum CommandFlag implements CommandTrait {
   PUBSUB,
   /** The command may not be called from a script. */
   NOSCRIPT,
-  /** The command may block. This flag is derived from {@link CommandTrait.WaitsFor}. */
+  /**
+   * The command may block. This flag is set if the command declares a key type that it {@linkplain
+   * CommandTrait.WaitsFor waits for}.
+   */
   BLOCKING,
   /** Redis allows the command while it is loading its data. */
   LOADING,
@@ -59,7 +62,7 @@ public enum CommandFlag implements CommandTrait {
    * The command writes, but is allowed on a full disk. Every write command without {@link #DENYOOM}
    * has this flag.
    */
-  MAKES_ROOM,
+  ALLOWED_ON_FULL_DISK,
   /**
    * The command waits for the connection's earlier commands, and later commands wait for it. Either
    * it needs their results, or it may be slow and must not delay their lane (a queue of commands
@@ -67,7 +70,7 @@ public enum CommandFlag implements CommandTrait {
    */
   BARRIER,
   /** The command runs immediately inside MULTI, instead of being queued. */
-  RUNS_IN_MULTI,
+  NOT_QUEUED_IN_MULTI,
   /**
    * The command's reply is followed by unsolicited messages, so the command is not allowed inside
    * MULTI.

@@ -15,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param name the name in lower case, such as {@code get} or {@code client|list}
  * @param syntax the syntax that follows the name, such as {@code key [NX | XX]}
+ * @param group the command's family in Redis's documentation, such as bitmap or scripting
  * @param arity the number of arguments including the name, or the negated minimum if the number
  *     varies
  * @param summary a one-sentence description for the manual
@@ -76,7 +77,7 @@ public record CommandSpec(
     }
     if (flags.contains(CommandFlag.WRITE) && !flags.contains(CommandFlag.DENYOOM)) {
       // Such a write is assumed to free space, so it is allowed on a full disk.
-      flags.add(CommandFlag.MAKES_ROOM);
+      flags.add(CommandFlag.ALLOWED_ON_FULL_DISK);
     }
     String[] nameAndSyntax = usage.split(" ", 2);
     String name = nameAndSyntax[0].toLowerCase(Locale.ROOT);

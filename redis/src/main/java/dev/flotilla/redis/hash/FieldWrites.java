@@ -1,6 +1,6 @@
 package dev.flotilla.redis.hash;
 
-import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
+import static dev.flotilla.redis.tree.StoredCollection.requireWithinSizeLimit;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.ExpiryCondition;
@@ -106,8 +106,8 @@ final class FieldWrites {
     events.add(KeyEvent.HSET);
     for (Options pairs = new Options(parsed.fields, 0); pairs.hasNext(); ) {
       // A name or value is storable if it is within the size limit.
-      ByteString name = requireStorable(context, pairs.next());
-      ByteString value = requireStorable(context, pairs.next());
+      ByteString name = requireWithinSizeLimit(context, pairs.next());
+      ByteString value = requireWithinSizeLimit(context, pairs.next());
       if (parsed.deadline.isPresent()) {
         expire(new HashField(name, value), parsed.deadline.getAsLong());
       } else {

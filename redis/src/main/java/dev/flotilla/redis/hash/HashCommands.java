@@ -7,7 +7,7 @@ import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.CommandTrait.notifiesEvenIfUnchanged;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
-import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
+import static dev.flotilla.redis.tree.StoredCollection.requireWithinSizeLimit;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -37,6 +37,10 @@ import org.jspecify.annotations.Nullable;
 public final class HashCommands {
   private HashCommands() {}
 
+  /**
+   * Registers each command with its syntax, Redis arity, key position ({@code FIRST}: the first
+   * argument), flags and the keyspace notification that it sends.
+   */
   public static void register(CommandTable.Builder table) {
     table
         .group(CommandGroup.HASH)
@@ -200,13 +204,15 @@ public final class HashCommands {
    */
   private static boolean put(
       CommandContext context, TreeHash hash, ByteString field, ByteString value) {
-    return hash.put(requireStorable(context, field), requireStorable(context, value));
+    return hash.put(requireWithinSizeLimit(context, field), requireWithinSizeLimit(context, value));
   }
 
   private static void putKeepingExpiry(
       CommandContext context, TreeHash hash, ByteString field, ByteString value) {
     hash.put(
-        requireStorable(context, field), requireStorable(context, value), hash.deadlineOf(field));
+        requireWithinSizeLimit(context, field),
+        requireWithinSizeLimit(context, value),
+        hash.deadlineOf(field));
   }
 
   private static Reply hsetnx(CommandContext context, List<ByteString> arguments) {

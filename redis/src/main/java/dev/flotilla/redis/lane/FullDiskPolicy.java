@@ -17,7 +17,7 @@ final class FullDiskPolicy {
   /** Records whether a command frees space or adds data. Call this method before each command. */
   void recordCommand(CommandSpec command, boolean inScript) {
     scriptMayGrow &= inScript;
-    commandFreesSpace = command.has(CommandFlag.MAKES_ROOM);
+    commandFreesSpace = command.has(CommandFlag.ALLOWED_ON_FULL_DISK);
     if (commandFreesSpace) {
       shrinks = true;
       scriptMayGrow = inScript;
@@ -43,6 +43,7 @@ final class FullDiskPolicy {
     grows |= !commandFreesSpace;
   }
 
+  /** Records that fields of a hash have expired, which counts as freeing space. */
   void recordFieldExpiry() {
     shrinks = true;
   }

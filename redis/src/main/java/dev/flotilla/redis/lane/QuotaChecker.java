@@ -26,6 +26,10 @@ import org.jspecify.annotations.Nullable;
  * the storage quotas that are full, and rejects the jobs that add data according to {@link
  * JobGrowth}. A full quota admits any job that also removes data. An <i>overfull</i> quota, which
  * has kept growing despite these checks, does not make that exception.
+ *
+ * <p>The batch's workspace holds its keys, buffered writes and current job number. A {@link
+ * BatchKey} has the item that was read as {@code stored}, and the batch's uncommitted write, if
+ * any, as {@code version}.
  */
 final class QuotaChecker {
   static final QuotaChecker NONE = new QuotaChecker(Map.of());
@@ -48,11 +52,11 @@ final class QuotaChecker {
 
   /**
    * Records what a command has removed, and must be called after each command. Only the commands
-   * flagged {@code MAKES_ROOM} (the writes that are allowed on a full disk) count, so that trimming
-   * a stream with XADD cannot bypass a quota.
+   * flagged {@code ALLOWED_ON_FULL_DISK} (the writes that are allowed on a full disk) count, so
+   * that trimming a stream with XADD cannot bypass a quota.
    */
   void recordCommand(CommandSpec command, BatchWorkspace workspace, WriteBuffer.Savepoint start) {
-    if (!fullQuotas.isEmpty() && command.has(CommandFlag.MAKES_ROOM)) {
+    if (!fullQuotas.isEmpty() && command.has(CommandFlag.ALLOWED_ON_FULL_DISK)) {
       JobGrowth growth = growthByJob.computeIfAbsent(workspace.job, _ -> new JobGrowth());
       workspace.writes.forEachChange(
           start,

@@ -119,7 +119,7 @@ public final class ListCommands {
     }
     for (ByteString element : new Options(arguments, 2).rest()) {
       // An element is storable if it is within the value size limit.
-      add(list, StoredCollection.requireStorable(context, element), atEnd);
+      add(list, StoredCollection.requireWithinSizeLimit(context, element), atEnd);
     }
     list.save();
     return Reply.integer(list.size());
@@ -155,7 +155,7 @@ public final class ListCommands {
     if (index < 0) {
       throw new CommandError("ERR index out of range");
     }
-    list.set(index, StoredCollection.requireStorable(context, arguments.get(3)));
+    list.set(index, StoredCollection.requireWithinSizeLimit(context, arguments.get(3)));
     list.save();
     return Reply.OK;
   }

@@ -1,8 +1,8 @@
 package dev.flotilla.redis.list;
 
+import static dev.flotilla.redis.command.CommandFlag.ALLOWED_ON_FULL_DISK;
 import static dev.flotilla.redis.command.CommandFlag.DENYOOM;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
-import static dev.flotilla.redis.command.CommandFlag.MAKES_ROOM;
 import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.ALL_BUT_LAST;
@@ -37,7 +37,7 @@ final class ListPops {
 
   /**
    * Registers each command with its syntax, Redis arity, key positions, summary, handler and flags.
-   * {@code MAKES_ROOM} allows the moves on a full disk, despite {@code DENYOOM}.
+   * {@code ALLOWED_ON_FULL_DISK} allows the moves on a full disk, despite {@code DENYOOM}.
    */
   static void register(CommandTable.Builder table) {
     table
@@ -100,7 +100,7 @@ final class ListPops {
             (context, arguments) -> move(context, arguments, Ends.parse(arguments)),
             WRITE,
             DENYOOM,
-            MAKES_ROOM)
+            ALLOWED_ON_FULL_DISK)
         .add(
             "BLMOVE source destination (LEFT | RIGHT) (LEFT | RIGHT) timeout",
             6,
@@ -110,7 +110,7 @@ final class ListPops {
             WRITE,
             DENYOOM,
             new CommandTrait.WaitsFor(KeyType.LIST),
-            MAKES_ROOM)
+            ALLOWED_ON_FULL_DISK)
         .add(
             "RPOPLPUSH source destination",
             3,
@@ -119,7 +119,7 @@ final class ListPops {
             (context, arguments) -> move(context, arguments, Ends.RIGHT_TO_LEFT),
             WRITE,
             DENYOOM,
-            MAKES_ROOM)
+            ALLOWED_ON_FULL_DISK)
         .add(
             "BRPOPLPUSH source destination timeout",
             4,
@@ -129,7 +129,7 @@ final class ListPops {
             WRITE,
             DENYOOM,
             new CommandTrait.WaitsFor(KeyType.LIST),
-            MAKES_ROOM);
+            ALLOWED_ON_FULL_DISK);
   }
 
   /** Whether a move pops from, and pushes to, the tail (RIGHT) rather than the head (LEFT). */

@@ -32,6 +32,10 @@ final class ListSearches {
 
   private ListSearches() {}
 
+  /**
+   * Registers each command with its syntax, Redis arity, key position ({@code FIRST}: the first
+   * argument), flags and the keyspace notification that it sends.
+   */
   static void register(CommandTable.Builder table) {
     table
         .add(
@@ -71,10 +75,10 @@ final class ListSearches {
     if (pivot.isEmpty()) {
       return Reply.integer(-1);
     }
-    // requireStorable() rejects an element that is too large.
+    // requireWithinSizeLimit() rejects an element that is too large.
     list.insert(
         pivot.getFirst() + (after ? 1 : 0),
-        StoredCollection.requireStorable(context, arguments.get(4)));
+        StoredCollection.requireWithinSizeLimit(context, arguments.get(4)));
     list.save();
     return Reply.integer(list.size());
   }

@@ -161,7 +161,7 @@ public final class FunctionCommands {
             NOSCRIPT);
   }
 
-  /** Runs a function, which executes its Redis commands through a {@link ContextHost}. */
+  /** Runs a function, which executes its Redis commands through a {@link CommandScriptHost}. */
   private Reply call(CommandContext context, List<ByteString> arguments, boolean readOnly) {
     FunctionCatalog catalog = FunctionCatalog.open(context);
     FunctionCatalog.Entry function = catalog.function(ScriptText.of(arguments.get(1)));
@@ -183,7 +183,7 @@ public final class FunctionCommands {
             function.declaration().name(),
             arguments.subList(3, 3 + keyCount),
             arguments.subList(3 + keyCount, arguments.size()),
-            new ContextHost(context, arguments, !writes));
+            new CommandScriptHost(context, arguments, !writes));
   }
 
   private Reply load(CommandContext context, List<ByteString> arguments) {

@@ -154,7 +154,7 @@ public final class ScriptCommands {
         arguments.subList(3, 3 + keys),
         arguments.subList(3 + keys, arguments.size()),
         // The host executes the script's redis.call commands.
-        new ContextHost(context, arguments, readOnly || script.shebang().noWrites()));
+        new CommandScriptHost(context, arguments, readOnly || script.shebang().noWrites()));
   }
 
   static int keyCount(List<ByteString> arguments, String notANumberError) {

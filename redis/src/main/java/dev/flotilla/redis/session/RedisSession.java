@@ -25,8 +25,8 @@ public final class RedisSession {
   private final SessionConnection connection;
 
   /**
-   * The connection's state that is shared with the event loop that executes its commands and MULTIs
-   * (jobs). Messages reach that loop through {@code context.link()}.
+   * The connection's state that is shared with the event loop that executes its jobs. A job is a
+   * command or a MULTI block. Messages reach that loop through {@code context.link()}.
    */
   private final JobSource source = new JobSource();
 
@@ -261,7 +261,8 @@ public final class RedisSession {
   }
 
   private boolean tryToStart(PendingCommand command, CommandSpec spec) {
-    // Reads pipelined before a write are batched with it, because a cached read needs an extra
+    // Reads that may be served from the cache are collected ("unsent") and started together. Reads
+    // pipelined before a write are batched with it instead, because a cached read needs an extra
     // round trip to confirm that the cache is current.
     boolean cached =
         lastUncacheable < command.number
@@ -269,8 +270,8 @@ public final class RedisSession {
             && (queue.started() == 0 || dispatcher.hasUnsentReads());
     // A local command, such as AUTH, is executed by the connection itself.
     boolean local = !cached && connection.isLocal(spec);
-    // A RUNS_IN_MULTI command, such as EXEC, runs immediately instead of being queued.
-    boolean joinsMulti = multi.isOpen() && !spec.has(CommandFlag.RUNS_IN_MULTI);
+    // A NOT_QUEUED_IN_MULTI command, such as EXEC, runs immediately instead of being queued.
+    boolean joinsMulti = multi.isOpen() && !spec.has(CommandFlag.NOT_QUEUED_IN_MULTI);
     boolean barrier = !joinsMulti && (local || spec.has(CommandFlag.BARRIER));
     if ((!cached && dispatcher.hasUnsentReads())
         || (barrier && !queue.mayStartAsBarrier(command))) {

@@ -5,7 +5,7 @@ import static dev.flotilla.redis.command.CommandFlag.CHANGES_CONNECTION;
 import static dev.flotilla.redis.command.CommandFlag.FAST;
 import static dev.flotilla.redis.command.CommandFlag.LOADING;
 import static dev.flotilla.redis.command.CommandFlag.NOSCRIPT;
-import static dev.flotilla.redis.command.CommandFlag.RUNS_IN_MULTI;
+import static dev.flotilla.redis.command.CommandFlag.NOT_QUEUED_IN_MULTI;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 import static dev.flotilla.redis.command.CommandTrait.RUNS_LOCALLY;
 
@@ -21,7 +21,7 @@ import java.util.List;
 
 /**
  * The commands that change the state of a {@link RedisSession}. The session executes most of them
- * itself, without a handler.
+ * itself, without a handler, as their {@link SessionAction} specifies.
  *
  * <p>MULTI and DISCARD do not need the cluster, so they never fail with a transient error. If MULTI
  * failed, the following commands could run non-atomically, and if DISCARD failed, the connection
@@ -33,8 +33,8 @@ public final class SessionCommands {
   /**
    * Registers the commands. A {@code BARRIER} command waits for the connection's earlier commands,
    * and later ones wait for it. {@code CHANGES_CONNECTION} marks a command that affects the meaning
-   * of later ones, {@code RUNS_IN_MULTI} one that a MULTI does not queue, and {@code RUNS_LOCALLY}
-   * one that does not need the cluster.
+   * of later ones, {@code NOT_QUEUED_IN_MULTI} one that a MULTI does not queue, and {@code
+   * RUNS_LOCALLY} one that does not need the cluster.
    */
   public static void register(CommandTable.Builder table) {
     table
@@ -63,7 +63,7 @@ public final class SessionCommands {
             STALE,
             FAST,
             CHANGES_CONNECTION,
-            RUNS_IN_MULTI,
+            NOT_QUEUED_IN_MULTI,
             RUNS_LOCALLY,
             SessionAction.BEGIN_MULTI)
         .add(
@@ -76,7 +76,7 @@ public final class SessionCommands {
             LOADING,
             STALE,
             CHANGES_CONNECTION,
-            RUNS_IN_MULTI,
+            NOT_QUEUED_IN_MULTI,
             SessionAction.EXEC)
         .add(
             "DISCARD",
@@ -89,7 +89,7 @@ public final class SessionCommands {
             STALE,
             FAST,
             CHANGES_CONNECTION,
-            RUNS_IN_MULTI,
+            NOT_QUEUED_IN_MULTI,
             RUNS_LOCALLY,
             SessionAction.DISCARD)
         .add(
@@ -103,7 +103,7 @@ public final class SessionCommands {
             STALE,
             FAST,
             CHANGES_CONNECTION,
-            RUNS_IN_MULTI,
+            NOT_QUEUED_IN_MULTI,
             BARRIER,
             SessionAction.WATCH)
         .add(

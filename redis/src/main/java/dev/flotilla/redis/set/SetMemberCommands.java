@@ -7,7 +7,7 @@ import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.CommandTrait.notifies;
 import static dev.flotilla.redis.command.KeyPositions.FIRST;
 import static dev.flotilla.redis.command.KeyPositions.FIRST_TWO;
-import static dev.flotilla.redis.tree.StoredCollection.requireStorable;
+import static dev.flotilla.redis.tree.StoredCollection.requireWithinSizeLimit;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -118,7 +118,7 @@ public final class SetMemberCommands {
     TreeMembers set = open(context, arguments);
     long added = 0;
     for (ByteString member : new Options(arguments, 2).rest()) {
-      added += set.add(requireStorable(context, member)) ? 1 : 0;
+      added += set.add(requireWithinSizeLimit(context, member)) ? 1 : 0;
     }
     set.save();
     return Reply.integer(added);

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * modify both instances. Optional <i>auxiliary trees</i> store a stream's consumer groups or a
  * hash's expiring fields.
  *
- * <p>Ranks are 0-based positions. A range includes its start but not its end, which may exceed the
- * size.
+ * <p>An {@link Item} is a key's type and value. Ranks are 0-based positions. A range includes its
+ * start but not its end, which may exceed the size.
  *
  * @param <T> the element type
  */
@@ -66,7 +66,7 @@ public abstract sealed class StoredCollection<T>
    *
    * @throws LimitExceeded if it is too large
    */
-  public static ByteString requireStorable(CommandContext context, ByteString element) {
+  public static ByteString requireWithinSizeLimit(CommandContext context, ByteString element) {
     return requireWithin(context.maxValueBytes(), element);
   }
 
@@ -75,7 +75,7 @@ public abstract sealed class StoredCollection<T>
    * payload.
    */
   public static ByteString packEntry(CommandContext context, List<ByteString> fields) {
-    fields.forEach(text -> requireStorable(context, text));
+    fields.forEach(text -> requireWithinSizeLimit(context, text));
     return requireWithin(context.maxValueBytes() + ENTRY_EXTRA_BYTES, PackedStrings.pack(fields));
   }
 
@@ -156,7 +156,7 @@ public abstract sealed class StoredCollection<T>
   }
 
   /**
-   * Returns the elements in a range of ranks.
+   * Returns the elements in a range of ranks. Neighbouring leaves are prefetched.
    *
    * @throws LimitExceeded if the range exceeds the command's limits
    */

@@ -68,7 +68,11 @@ public final class ScoreUpdate {
     TreeZSet set = TreeZSet.open(context, key);
     Double result = null;
     for (int i = 0; i < scores.length; i++) {
-      result = put(set, StoredCollection.requireStorable(context, pairs.get(2 * i + 1)), scores[i]);
+      result =
+          put(
+              set,
+              StoredCollection.requireWithinSizeLimit(context, pairs.get(2 * i + 1)),
+              scores[i]);
     }
     set.save();
     if (added + changed > 0) {

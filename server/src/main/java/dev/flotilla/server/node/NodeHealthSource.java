@@ -93,8 +93,8 @@ final class NodeHealthSource implements HealthSource, AutoCloseable {
   }
 
   @Override
-  public void onBalancerHeartbeat(long caller, BalancerReport report) {
-    reporter.onBalancerHeartbeat(caller, report);
+  public void onBalancerHeartbeat(long streamId, BalancerReport report) {
+    reporter.onBalancerHeartbeat(streamId, report);
   }
 
   @Override

@@ -77,7 +77,7 @@ final class ListAppends {
       TxnOps.snapshot(caller, keys, record);
     } else {
       caller.send(
-          TxnOps.plainGet(keys.getFirst()),
+          TxnOps.singleKeyRead(keys.getFirst()),
           result -> record.accept(result.answer() == null ? List.of() : List.of(result.answer())));
     }
   }

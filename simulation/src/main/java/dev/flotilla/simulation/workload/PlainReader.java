@@ -35,7 +35,7 @@ final class PlainReader extends SequentialClient {
     String key = keys.get(random.nextInt(keys.size()));
     long changesAtStart = history.changeCount();
     caller.send(
-        TxnOps.plainGet(key),
+        TxnOps.singleKeyRead(key),
         result -> {
           if (result.answer() != null) {
             ByteString value = result.answer() instanceof KvAnswer.Found it ? it.value() : null;

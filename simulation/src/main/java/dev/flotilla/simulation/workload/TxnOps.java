@@ -62,6 +62,7 @@ final class TxnOps {
         .build();
   }
 
+  /** Returns an operation that only tests a condition. */
   static Command check(String key, Condition condition) {
     return Command.newBuilder()
         .setCheck(Check.newBuilder().setKey(ByteString.copyFromUtf8(key)).setCondition(condition))
@@ -81,7 +82,8 @@ final class TxnOps {
     return KeyWrites.add(Operations.bytes(key), delta, min).message();
   }
 
-  static KvRequest plainGet(String key) {
+  /** Returns a read that is sent outside any transaction, unlike {@link #get}. */
+  static KvRequest singleKeyRead(String key) {
     return Operations.read(key, KvRequest.Consistency.LINEARIZABLE).request();
   }
 

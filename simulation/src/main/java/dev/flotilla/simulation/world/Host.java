@@ -56,7 +56,9 @@ public final class Host {
   /** The exit code and reason of a process that exited without being killed. */
   public record Exit(int code, String reason) {}
 
+  /** The whole simulation, whose {@code observer()} checks invariants as events occur. */
   private final World world;
+
   private final int id;
   private final SimulatedDisk disk = new SimulatedDisk();
   private final HostDiskFaults diskFaults = new HostDiskFaults(this);
@@ -381,7 +383,7 @@ public final class Host {
         new SimulatedThread(this, LOOP, id * 10L + 1, from, runtime.loop()::pass);
     SimulatedThread snapshots =
         new SimulatedThread(this, "snapshots", id * 10L + 3, from, runtime.snapshots()::pass);
-    runtime.loop().onEvents(loop::wake);
+    runtime.loop().setWakeUp(loop::wake);
     runtime.snapshots().onWork(snapshots::wake);
     List<SimulatedThread> threads = new ArrayList<>(List.of(loop));
     for (ApplyExecutor.Worker worker : runtime.applier().workers()) {

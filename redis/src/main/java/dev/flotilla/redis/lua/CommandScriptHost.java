@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  * script runs Redis commands. The bytes that those commands process are converted to steps, the
  * unit of the script's CPU budget.
  */
-final class ContextHost implements ScriptHost {
+final class CommandScriptHost implements ScriptHost {
   private static final int BYTES_PER_STEP = 64;
 
   private final CommandContext context;
@@ -26,7 +26,7 @@ final class ContextHost implements ScriptHost {
   /** The total size of the script's arguments, the commands it has called, and their replies. */
   private long exchangedBytes;
 
-  ContextHost(CommandContext context, List<ByteString> arguments, boolean readOnly) {
+  CommandScriptHost(CommandContext context, List<ByteString> arguments, boolean readOnly) {
     this.exchangedBytes = sizeOf(arguments.subList(2, arguments.size()));
     this.context = context;
     this.readOnly = readOnly;
