@@ -26,7 +26,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * {@code flotilla bench run}: measures the throughput and latency of YCSB-style workloads, in a
- * closed or an open loop.
+ * closed or an open loop. A driver is the client implementation for one protocol.
  */
 @Command(
     name = "run",

@@ -43,7 +43,11 @@ record RunReport(
     double measureSeconds,
     List<Row> rows) {
 
-  /** The results of one workload with a given number of clients. */
+  /**
+   * The results of one workload with a given number of clients.
+   *
+   * @param distribution how keys are chosen, such as uniform or zipfian
+   */
   record Row(
       String workload,
       String distribution,

@@ -38,6 +38,10 @@ final class RunTable {
         run.warmupSeconds());
   }
 
+  /**
+   * Formats one result. Its kinds are operation types, such as reads and writes. Operations are
+   * "due" once an open loop has scheduled them.
+   */
   static String row(RunReport.Row row) {
     List<String> lines = new ArrayList<>();
     lines.add(

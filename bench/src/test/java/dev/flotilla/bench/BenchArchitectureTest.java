@@ -15,7 +15,10 @@ class BenchArchitectureTest {
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("dev.flotilla.bench");
 
-  /** Clients of other databases run them beside libraries of other versions. */
+  /**
+   * These classes also run with the clients of other databases, which bring different library
+   * versions.
+   */
   @Test
   void driversAndLoadNeedNoLibraryThatADatabaseBringsToo() {
     classes()

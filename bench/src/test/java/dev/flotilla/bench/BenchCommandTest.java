@@ -37,7 +37,7 @@ class BenchCommandTest {
     assertThat(out.toString()).contains("--value-bytes").contains("--protocol");
   }
 
-  /** Those in sentences are only parsed, because they need a cluster. */
+  /** Commands without {@code --help} are only parsed, because they need a cluster. */
   @Test
   void theManualsCommandsWork() throws IOException {
     List<List<String>> calls = ManualCalls.of("bench");

@@ -143,7 +143,7 @@ final class EtcdCommandTest {
     }
   }
 
-  /** Ends when the client does. */
+  /** Ignores errors, and completes the response stream when the client completes its requests. */
   private abstract static class Ignoring<T> implements StreamObserver<T> {
     private final StreamObserver<?> answers;
 

@@ -114,6 +114,7 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
     return service.fetchLayout(options).thenApply(Optional::isEmpty);
   }
 
+  /** Fetches each group's next log index, from which a watch can start. */
   @Override
   public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options) {
@@ -124,6 +125,9 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
         failed -> new Outcome.NotApplied<>(Outcome.Reason.of(failed.code()), failed.message()));
   }
 
+  /**
+   * Has a delete by prefix authorized and audited. Completes with the rejection, if there is one.
+   */
   @Override
   public CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options) {

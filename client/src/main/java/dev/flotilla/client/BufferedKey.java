@@ -82,7 +82,8 @@ final class BufferedKey {
   }
 
   /**
-   * Returns the value with the buffered writes applied.
+   * Returns the value with the buffered writes applied. {@code ADD} increments a counter, and
+   * {@code TOUCH} changes only the TTL.
    *
    * @throws NotAppliedException if an addition overflows, or is applied to a value that is not a
    *     number

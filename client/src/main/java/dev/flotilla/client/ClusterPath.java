@@ -24,7 +24,10 @@ interface ClusterPath extends PagedScan, AutoCloseable {
    */
   record OpenWatch(Runnable resume, Runnable close) {}
 
-  /** Returns the service for the sharded keys. */
+  /**
+   * Returns the service for the keys that are spread over the groups by slot, as opposed to those
+   * of {@link #keyspaces}.
+   */
   KvService shardedKeys();
 
   /** Returns the service for keyspaces (etcd-compatible MVCC stores, each in one Raft group). */

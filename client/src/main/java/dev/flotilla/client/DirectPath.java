@@ -74,6 +74,7 @@ final class DirectPath implements ClusterPath {
             environment,
             RouterOptions.defaults().withDefaultTimeout(FlotillaClientBuilder.MAX_TIMEOUT),
             events,
+            // The client coordinates its own two-phase commits.
             Coordinator::new);
     this.mergingScan = new MergingScan(router, System::nanoTime, environment.timer());
     this.values = new ValueReader(router, System::nanoTime);
@@ -83,6 +84,7 @@ final class DirectPath implements ClusterPath {
     this.deletions = new DeletionReporter(network, () -> router.layout().memberAddresses());
     // While a group is unreachable, fetch the layout from the configured addresses again.
     Rediscovery.attach(router, () -> rediscover(sources.get(), environment), environment.timer());
+    // Starts finding each group's leader.
     router.warmUp();
     this.layoutFollower = MetaLayout.follow(router, environment);
   }
@@ -121,6 +123,7 @@ final class DirectPath implements ClusterPath {
         .whenComplete((layout, failure) -> sources.close());
   }
 
+  /** Returns the service for the keys that are spread over the groups by slot. */
   @Override
   public KvService shardedKeys() {
     return router;

@@ -198,8 +198,8 @@ public final class FlotillaClient implements AutoCloseable {
   }
 
   /**
-   * Deletes every sharded key, like {@link #deletePrefix}. The keys of a {@link Keyspace} are not
-   * affected.
+   * Deletes every sharded key, like {@link #deletePrefix}. The sharded keys are those that this
+   * class reads and writes. The keys of a {@link Keyspace} are separate, and are not affected.
    *
    * {@snippet :
    * long deleted = client.deleteAll();

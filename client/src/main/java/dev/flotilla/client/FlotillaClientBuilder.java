@@ -86,7 +86,8 @@ public final class FlotillaClientBuilder {
   /**
    * Connects with TLS, which a cluster with certificates requires. {@code flotilla cert create
    * client/NAME} creates the files. The client reloads them when they change. A certificate for
-   * {@code user/NAME} implies {@link #throughBalancers}.
+   * {@code user/NAME} implies {@link #throughBalancers}, because the balancers check a user's
+   * permissions, whereas a {@code client} may access every key.
    *
    * {@snippet :
    * Path tls = Path.of("tls");

@@ -40,6 +40,7 @@ final class KeyMessages {
     return new KvRequest.Write(Command.newBuilder().setDelete(delete));
   }
 
+  /** Builds a write that changes only a key's time to live. */
   static KvRequest.Write touch(byte[] key, long ttlMillis, boolean returnValue) {
     Touch.Builder touch =
         Touch.newBuilder()

@@ -40,9 +40,9 @@ final class KeyResults {
   }
 
   /**
-   * Returns the value from a get-and-touch or get-and-delete, or empty if the key was absent. Such
-   * a response lacks the change revision (the revision of the last change to the value or its time
-   * to live).
+   * Returns the value from a request that also deleted the key or set its time to live, or empty if
+   * the key was absent. The response has the value's revision, but not the change revision, which
+   * also advances when only the time to live changes.
    *
    * @param ttlMillis the value's time to live, or -1 if there is none
    */

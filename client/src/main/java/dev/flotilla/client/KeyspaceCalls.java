@@ -49,6 +49,7 @@ final class KeyspaceCalls {
     runtime.after(delayNanos, task);
   }
 
+  /** Returns the client's leases, which are revoked when the client closes. */
   OpenLeases leases() {
     return runtime.leases;
   }

@@ -7,8 +7,9 @@ import dev.flotilla.proto.operation.ValueTypes;
 
 /**
  * A key and its value, as of one revision. An entry comes either from a {@link Keyspace} (an
- * etcd-compatible MVCC store), or from a {@link ShardedWatch}, which reports changes to the
- * cluster's ordinary sharded keys, including those written through the Redis API.
+ * etcd-compatible MVCC store in a single Raft group), or from a {@link ShardedWatch}, which reports
+ * changes to the cluster's other keys. These are sharded across the groups, and include those
+ * written through the Redis API.
  *
  * {@snippet :
  * for (KeyspaceEntry entry : client.keyspace().list("config/")) {

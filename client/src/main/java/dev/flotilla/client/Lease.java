@@ -28,6 +28,10 @@ import java.util.concurrent.atomic.AtomicBoolean;
 public final class Lease implements AutoCloseable {
   private static final long RETRY_NANOS = 200_000_000L;
 
+  /**
+   * Sends requests to the keyspace (an etcd-compatible store in one Raft group), and supplies the
+   * client's timer and its open leases.
+   */
   private final KeyspaceCalls calls;
 
   /** Logs and counts failed renewals, in the process-wide registry of periodic tasks. */

@@ -16,7 +16,8 @@ import java.util.concurrent.CompletableFuture;
 /**
  * An entry in the wait queue of a distributed lock or leader election, following etcd's lock
  * recipe. The entry is a key attached to a lease, and each waiter watches its predecessor's key.
- * This class owns the lease and executes the steps that a {@link Contender} prescribes.
+ * This class owns the lease and executes the steps that a {@link Contender}, the recipe's state
+ * machine, prescribes.
  */
 final class LockQueueEntry implements AutoCloseable {
   /**
@@ -25,6 +26,10 @@ final class LockQueueEntry implements AutoCloseable {
    */
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
 
+  /**
+   * Sends requests to the etcd-compatible store that holds the queue, and supplies the client's
+   * timer.
+   */
   private final KeyspaceCalls calls;
 
   /** Logs and counts the failures of {@link #checkKey}. */

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers the key changes that a {@link KeyWatch} reads from the cluster until the application
- * polls them with {@link ShardedWatch#next}, and applies backpressure when full. Thread-safe.
+ * polls them, and applies backpressure when full. A watch's position is the next log index to read
+ * in each group. Thread-safe.
  */
 final class PendingChanges implements KeyWatch.Listener {
   /** A watch that is not polled for this long stops reading, so it need not be closed. */

@@ -435,7 +435,7 @@ public abstract sealed class Request<T>
     }
   }
 
-  /** A get-and-touch or a get-and-delete. */
+  /** A get-and-touch or a get-and-delete: a write whose flag for returning the value is true. */
   static final class GetAndModify extends Request<Optional<StoredValue>> {
     private GetAndModify(KvRequest operation, long ttlMillis) {
       super(operation, answer -> KeyResults.toReturnedValue(answer, ttlMillis));

@@ -10,7 +10,9 @@ import java.util.concurrent.CompletableFuture;
 
 /**
  * Implements {@link RawClient}, the internal API for requests that the public API lacks, on the
- * connections of a client.
+ * connections of a client. The runtime's {@code path} is its transport: directly to the nodes, or
+ * through balancers. Requests go to the sharded keys, which are spread over the groups by slot,
+ * unlike etcd's keys.
  */
 final class RuntimeRawClient extends RawClient {
   private final ClientRuntime runtime;
@@ -32,9 +34,8 @@ final class RuntimeRawClient extends RawClient {
   }
 
   /**
-   * Returns whether {@link #sendAll} may put several writes into one log entry. This depends on the
-   * client's path (its transport, either direct or through balancers), which has one service for
-   * the sharded keys and another for etcd's keys.
+   * Returns whether {@link #sendAll} may put several writes into one log entry, which depends on
+   * the transport.
    */
   @Override
   public boolean combinesWrites() {

@@ -39,7 +39,7 @@ public final class ShardedWatch implements AutoCloseable {
 
   /**
    * A running watch and its undelivered changes. The watch stops 30 to 40 s after the last {@link
-   * #next}.
+   * #next}. Its {@code resume} action continues the delivery after the buffer was full.
    */
   private record Subscription(ClusterPath.OpenWatch watch, PendingChanges buffer) {}
 

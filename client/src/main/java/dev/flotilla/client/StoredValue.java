@@ -109,7 +109,8 @@ public final class StoredValue {
    * long seen = client.get("user:1").map(StoredValue::changeRevision).orElse(0L);
    * }
    *
-   * @throws IllegalStateException unless this is a committed value that a plain get returned
+   * @throws IllegalStateException if this value is not committed yet, or was returned by a write
+   *     instead of a get
    */
   public long changeRevision() {
     if (changeRevision == UNKNOWN_CHANGE_REVISION) {

@@ -16,6 +16,8 @@ import java.util.function.Function;
  */
 final class TransactionFuture<T> extends CompletableFuture<T> {
   private final Object lock = new Object();
+
+  /** Throws an {@link IllegalStateException} if the calling thread must not block. */
   private final Runnable checkMayBlock;
 
   // Guarded by lock.

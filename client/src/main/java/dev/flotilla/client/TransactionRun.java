@@ -122,6 +122,7 @@ final class TransactionRun {
   }
 
   private BufferedKey bufferFor(ByteString key) {
+    // The public limit is the one for transactions that users send, as opposed to internal ones.
     if (keys.size() == TxnLimits.MAX_PUBLIC_OPS && !keys.containsKey(key)) {
       failure =
           new NotAppliedException(

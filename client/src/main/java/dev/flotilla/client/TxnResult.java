@@ -9,7 +9,10 @@ import java.util.Optional;
 /** The results of a committed transaction, looked up by operation or by zero-based index. */
 public final class TxnResult {
   private final List<Request<?>> requests;
+
+  /** The wire form of each of the {@link #requests}. */
   private final List<Command> ops;
+
   private final KvAnswer.Committed answer;
 
   private TxnResult(List<Request<?>> requests, List<Command> ops, KvAnswer.Committed answer) {

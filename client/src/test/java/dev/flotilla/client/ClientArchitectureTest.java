@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Who may know whom. */
+/** Checks the dependency rules of the client's packages. */
 final class ClientArchitectureTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -37,7 +37,7 @@ final class ClientArchitectureTest {
         .check(CLASSES);
   }
 
-  /** An application that has no Spring must be able to use the client, and one that has another. */
+  /** The client must work in applications without Spring, or with a different version of it. */
   @Test
   void noFrameworkIsNeeded() {
     noClasses()
@@ -182,8 +182,8 @@ final class ClientArchitectureTest {
   }
 
   /**
-   * The simulator runs routing as it is, so nothing in it may have a clock, a thread or randomness
-   * of its own.
+   * The simulator runs the routing code unchanged, so that code must not read the system clock,
+   * start threads or create a source of randomness.
    */
   @Test
   void routingIsDeterministic() {

@@ -54,7 +54,7 @@ class JavadocExamplesTest {
     return examples;
   }
 
-  /** Where the brace closes that the tag began with. */
+  /** Returns the index of the brace that closes the snippet tag. */
   private static int end(String text, int begin) {
     int open = 1;
     int at = begin;

@@ -9,7 +9,10 @@ import java.time.Duration;
 import java.time.Instant;
 import org.junit.jupiter.api.Test;
 
-/** A session recognises a retry by its fields, so each request keeps those of release 0.3.0. */
+/**
+ * A retry session recognizes a retry by its fields, so each request must keep the fields that
+ * release 0.3.0 sent.
+ */
 final class RequestTest {
   private static final Duration TTL = Duration.ofMillis(5);
 

@@ -34,7 +34,10 @@ import java.util.stream.Collectors;
 import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.Test;
 
-/** The cluster here tests conditions and answers reads. It records writes, and applies none. */
+/**
+ * Uses a fake cluster that evaluates conditions and serves reads. Writes are recorded but not
+ * applied.
+ */
 final class TransactionLoopTest {
   private static final long TIMEOUT_NANOS = 5_000_000_000L;
 
@@ -61,7 +64,10 @@ final class TransactionLoopTest {
           new SplittableRandom(1),
           new AttemptQueue(this::alarm));
 
-  /** It never rings. One for the whole timeout shows that a transaction waits for its turn. */
+  /**
+   * A timer that never fires. A delay of the full timeout indicates that a transaction is waiting
+   * in the queue.
+   */
   private Cancellable alarm(long delayNanos, Runnable unused) {
     if (delayNanos == TIMEOUT_NANOS) {
       someoneWaits.complete(true);
@@ -107,7 +113,7 @@ final class TransactionLoopTest {
     return request instanceof KvRequest.Txn ? done : done.answer(0, ops.getFirst());
   }
 
-  /** As in {@code put a@3}, for a put if the change revision is 3. */
+  /** Formats an operation: {@code put a@3} is a put that requires change revision 3. */
   private static String text(Command op) {
     CommandOperation operation = CommandOperation.of(op);
     Condition condition = operation.condition(op);
@@ -183,7 +189,7 @@ final class TransactionLoopTest {
     assertThat(sent).containsExactly("get a", "check a@0, put b", "get a", "check a@1, put b");
   }
 
-  /** In the first run, both keys change between its two reads. */
+  /** Reads two keys. On the first attempt, both change between the two reads. */
   private String tornRead(Transaction tx) {
     String a = text(tx.get("a"));
     if (++runs == 1) {

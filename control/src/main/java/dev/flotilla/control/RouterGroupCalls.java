@@ -32,6 +32,7 @@ public final class RouterGroupCalls implements GroupCalls {
     return send(new RawRequest.Query(group, query, Consistency.LINEARIZABLE, true), timeoutNanos);
   }
 
+  /** Returns the round-trip time to the farthest node, or 0 within one data centre. */
   @Override
   public long wanRttNanos() {
     return router.wanRttNanos();

@@ -47,8 +47,8 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * The state in {@code meta} and nodes that do as it says, on manual time. Everything answers at
- * once.
+ * A fake metadata group and nodes that mirror its cluster state, on a manual clock. Calls complete
+ * immediately.
  */
 public final class FakeCluster implements StateStore, NodeCalls {
   public static final int META = 1002;
@@ -66,7 +66,10 @@ public final class FakeCluster implements StateStore, NodeCalls {
   /** Replicas of groups that {@code meta} does not have. Every node reports them. */
   public final List<ReplicaStatus> strayReplicas = new ArrayList<>();
 
-  /** By node: what is wrong in its status. No new replica catches up there. */
+  /**
+   * Faults to inject into a node's status, by node ID. A new replica on such a node never catches
+   * up.
+   */
   public final Map<Integer, Consumer<NodeStatus.Builder>> troubles = new TreeMap<>();
 
   public long uptimeMillis;
@@ -81,7 +84,10 @@ public final class FakeCluster implements StateStore, NodeCalls {
   private long nowNanos;
   private long numbers;
 
-  /** Groups g1, g2, ... take three nodes each, in turns; meta is on the first three. */
+  /**
+   * Places groups g1, g2, ... on three nodes each, round-robin, and the metadata group on the first
+   * three.
+   */
   public FakeCluster(int groups, int nodes) {
     List<GroupView> views = new ArrayList<>();
     List<RingGroup> ring = new ArrayList<>();
@@ -127,7 +133,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
     followers.forEach(follower -> follower.accept(state));
   }
 
-  /** Stands in for the mover. */
+  /** Assigns every slot to its desired owner, as the slot mover would. */
   public void finishMoves() {
     apply(
         new StateChange(state)
@@ -252,7 +258,7 @@ public final class FakeCluster implements StateStore, NodeCalls {
         new Random(1));
   }
 
-  /** Tasks run when time passes. */
+  /** Returns an executor whose tasks run during {@link #pass}. */
   public Executor executor() {
     return action -> tasks.add(new Task(nowNanos, numbers++, action));
   }

@@ -144,7 +144,9 @@ class RoutedTransactionsTest {
     public void close() {}
   }
 
-  /** No resolver runs here, so the routers must have done all. */
+  /**
+   * No lock resolver runs in this test, so the routers must have removed all locks and decisions.
+   */
   @AfterEach
   void nothingIsLeft() {
     time.pass(Duration.ofSeconds(1));
@@ -260,7 +262,10 @@ class RoutedTransactionsTest {
     return txn(add(from, -1, Long.MIN_VALUE), add(to, 1, Long.MIN_VALUE));
   }
 
-  /** The transfers that were answered in time. The others must succeed too. */
+  /**
+   * Runs transfers for {@code millis} and returns how many completed in that time. Those still in
+   * flight must succeed too.
+   */
   private int transfers(int clients, List<Router> routers, long millis) {
     List<KvAnswer> answers = new ArrayList<>();
     for (int client = 0; client < clients; client++) {

@@ -67,7 +67,13 @@ final class CommandExecutor {
   private final KvState state;
   private final Runnable reclaimSpace;
   private final SessionTable sessions;
+
+  /**
+   * Executes single-key operations. The last argument of its {@code execute} says that the key is
+   * known to be new.
+   */
   private final KeyValues keyValues;
+
   private final ParticipantSteps participantSteps;
   private final PrimarySteps primarySteps;
   private final IntentSteps intentSteps;
@@ -77,8 +83,8 @@ final class CommandExecutor {
 
   /**
    * Whether sessions store a fingerprint (hash) of each command, to distinguish a retry from a
-   * reused sequence number. False while replaying commands migrated from storage format 1, which
-   * had none.
+   * reused sequence number. False while replaying commands migrated from the oldest data directory
+   * format (format 1), which had none.
    */
   private boolean useFingerprints = true;
 

@@ -48,6 +48,8 @@ final class InvalidationLogQueries {
   /**
    * Serves the request if that is possible without reading records, or returns empty. May be called
    * from any thread.
+   *
+   * @param minIndex the Raft index that the invalidation log must have reached
    */
   Optional<byte[]> tryServe(byte[] bytes, long minIndex) {
     ReadJournal request =

@@ -29,7 +29,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lists one page of keys from the ordered key index. The page limits bound the work, so a listing
  * cannot delay the applying of log entries for long. A page ends before a key that is blocked by a
- * transaction's lock or intent (provisional write).
+ * transaction's lock, or by an intent (the per-key lock of a transaction that spans many log
+ * entries).
  *
  * <p>Records are stored by slot and not in key order, so each costs a separate read. A listing of
  * names alone needs only the indexes.

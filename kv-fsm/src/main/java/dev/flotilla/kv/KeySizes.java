@@ -21,8 +21,8 @@ import java.util.Queue;
 /**
  * Executes one {@link SizeStep} of a storage usage scan, which sums key sizes by key prefix (a
  * "folder" on the wire) and finds the largest keys. Records are read slot by slot in storage order,
- * which is far cheaper than one lookup per key of the ordered index. Each step is short, because
- * the group applies no log entries while it runs.
+ * because reading them in name order would cost one lookup per key. Each step is short, because the
+ * group applies no log entries while it runs.
  */
 final class KeySizes {
   private static final int MAX_RECORDS = 4_096;
@@ -46,7 +46,10 @@ final class KeySizes {
   private final Map<ByteString, FolderSum.Builder> prefixSums = new LinkedHashMap<>();
   private final Queue<SizedKey> largest =
       new PriorityQueue<>(Comparator.comparingLong(SizedKey::getBytes));
+
+  /** The size that a key must exceed to be among the largest. */
   private long largerThan;
+
   private int records;
   private long readBytes;
   private int prefixSumsBytes;

@@ -139,7 +139,8 @@ final class KeyValues implements TxnGroup {
 
   @Override
   public void raiseRevision(int slot) {
-    // Increments the revision. The second argument is a lower bound on the result.
+    // Increments the slot's revision counter, from which its keys get their revisions. The second
+    // argument is a lower bound on the result.
     state.raiseRevision(slot, 0);
   }
 

@@ -35,8 +35,9 @@ public final class KvBulkLoad implements AutoCloseable {
 
   /**
    * The number of ids that each slot has assigned. All parts of one key are stored under one such
-   * id. These ids count from 1, and do not collide with those of the running group, which uses the
-   * slot's revision, starting at a time in microseconds.
+   * id, which takes the place of the revision in a {@link PartsId}. These ids count from 1. They
+   * cannot collide with those that the running group assigns later, because its revisions start at
+   * the Unix time in microseconds.
    */
   private final int[] partIds = new int[Slots.COUNT];
 

@@ -28,13 +28,13 @@ import java.util.function.IntFunction;
 import java.util.function.LongConsumer;
 
 /**
- * Builds the initial state of a restored group from the slots of the backed-up groups. Keys keep
- * their revisions, client sessions are preserved, and no move (slot migration) is in progress
- * afterwards. The locks and commit decisions of two-phase commits remain until {@link
- * #endTransactions} is called.
+ * Builds the initial state of a restored group from the slots of the backed-up groups. A {@link
+ * KvCopy} reads the stored state of one such old group. Keys keep their revisions, client sessions
+ * are preserved, and no move (slot migration) is in progress afterwards. The locks and commit
+ * decisions of two-phase commits remain until {@link #endTransactions} is called.
  *
- * @param origin the log position of the new state. Its index also becomes the revision of every
- *     slot, so it must exceed every revision that the slots ever had
+ * @param origin the log position of the new state. Its index also becomes the value of every slot's
+ *     revision counter, so it must exceed every revision that the slots ever had
  * @param epoch the version of the slot assignment
  * @param slots the slots that the new group owns
  * @param ttlShiftMillis the time added to the expiry of every key that had not expired
@@ -110,7 +110,8 @@ public record KvRestore(
    * Applies the locked writes of the transactions that had committed at the backup's consistent
    * cut, drops all other locks and all decisions, and fences off transaction attempts that began
    * earlier. Call this method after {@link #build} or {@link #reuse}, and only if the cluster's
-   * feature level (the cluster-wide format version) is at least that of release 0.4.
+   * feature level (the cluster-wide format version) is at least that of release 0.4, which
+   * introduced two-phase commits.
    */
   public ResolvedLocks endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);

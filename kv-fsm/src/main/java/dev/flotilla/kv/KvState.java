@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of one replica of a key-value group: the slots that it owns, their records, and the
  * indexes and in-memory tables around them. These include the invalidation log, which lists changed
- * keys for the balancers' caches, and the state of moves (slot migrations). {@link StateAudit}
- * verifies the incrementally maintained digest and counts.
+ * keys for the balancers' caches, and the state of moves (slot migrations). The counts and the
+ * digest, a hash of all records, are maintained incrementally and verified by {@link StateAudit}.
  */
 final class KvState extends MovableState implements QuotaGroup {
   private static final long NOT_LOADED = -1;
@@ -116,7 +116,10 @@ final class KvState extends MovableState implements QuotaGroup {
     return sessionFilter.add(key) ? null : get(key);
   }
 
-  /** Returns the slot's revision, or 0 if the slot has never been written. */
+  /**
+   * Returns the counter from which the slot's writes take their revisions, or 0 if the slot has
+   * never been written.
+   */
   @Override
   public long revision(int slot) {
     if (slotRevisions[slot] == NOT_LOADED) {
@@ -284,6 +287,7 @@ final class KvState extends MovableState implements QuotaGroup {
 
   @Override
   protected void acquireSlots(BitSet slots, MovedIn arrival) {
+    // The arrival is the event that notifies watchers that these slots have migrated here.
     assign(slotTable.with(slots, arrival.getEpoch()));
     watchHistory.recordSlotArrival(arrival);
   }

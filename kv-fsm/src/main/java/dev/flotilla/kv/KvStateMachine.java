@@ -233,7 +233,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return queries.execute(query, false, groupMillis).toByteArray();
   }
 
-  /** Answers an internal query, which comes from a node rather than a client. */
+  /**
+   * Answers an internal query, which comes from a node rather than a client.
+   *
+   * @param groupMillis the group's wall-clock time at the query
+   */
   @Override
   public byte[] queryOwn(byte[] query, long groupMillis) {
     checkUsable();
@@ -249,6 +253,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     return rollCalls.serve(request);
   }
 
+  /**
+   * Answers a roll call from any thread, or returns empty if that is slow or {@code minIndex} is
+   * not applied yet.
+   */
   @Override
   public Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
     return rollCalls.tryServe(request, minIndex);

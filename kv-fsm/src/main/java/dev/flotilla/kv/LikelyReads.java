@@ -26,8 +26,10 @@ final class LikelyReads {
   private LikelyReads() {}
 
   /**
-   * Returns the record keys to prefetch for the log entries. Batch commands are skipped, because
-   * they are prefetched later, without the keys that {@link NewKeys} finds not to exist yet.
+   * Returns the record keys to prefetch for the log entries. Nested commands, such as a
+   * transaction's operations, are included. Batches (lists of independent writes) are skipped,
+   * because they are prefetched later, without the keys that {@link NewKeys} finds not to exist
+   * yet.
    */
   static List<byte[]> of(List<CommittedEntry> entries) {
     List<byte[]> keys = new ArrayList<>();

@@ -13,8 +13,8 @@ import java.util.Set;
 
 /**
  * Finds the keys of a write batch that definitely do not exist yet, with one short scan of the
- * ordered key index. This optimization affects no result. It avoids point lookups, which are half
- * the cost of loading new keys.
+ * index that lists the keys of all slots in order. This optimization affects no result. It avoids
+ * point lookups, which are half the cost of loading new keys.
  *
  * <p>The scan is attempted only if the keys are in ascending order, as exported keys are. Unordered
  * keys are rarely close together, and a scan between them could pass many tombstones.

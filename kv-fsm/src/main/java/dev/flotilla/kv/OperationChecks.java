@@ -64,7 +64,8 @@ final class OperationChecks {
 
   /**
    * Returns whether the condition is {@code absent = false} or {@code present = false}, which
-   * protobuf allows but which has no meaning.
+   * protobuf allows but which has no meaning. A key's change revision, unlike its revision, also
+   * advances when only the expiry changes.
    */
   private static boolean isSetToFalse(Condition condition) {
     return switch (condition.getTestCase()) {

@@ -63,8 +63,9 @@ final class OwnedSlots {
   }
 
   /**
-   * Returns the size limits, and the limits of the client sessions that deduplicate retries. An
-   * expired session is "retired" for a while, during which late retries are rejected.
+   * Returns the size limits, and the limits of the client sessions that deduplicate retries. A
+   * session's window is the number of responses that it keeps. An expired session is "retired" for
+   * a while, during which late retries are rejected.
    */
   KvSettings settings() {
     return settings;

@@ -41,7 +41,10 @@ final class QueryExecutor {
   private final KvState state;
   private final RecordStore records;
   private final TxnQueries transactions;
+
+  /** Executes the requests about storage quotas on key prefixes. */
   private final QuotaSteps quotas;
+
   private final CountQueries counts;
 
   QueryExecutor(
@@ -115,6 +118,7 @@ final class QueryExecutor {
     };
   }
 
+  /** Lists a page of keys: slot by slot if the query names slots, and otherwise in key order. */
   private QueryResult list(Query query, long nowMillis) {
     // The count lets a slot migration detect whether it competes with clients.
     state.countRequest();

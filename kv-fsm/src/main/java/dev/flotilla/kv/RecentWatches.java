@@ -15,7 +15,10 @@ import java.util.SequencedMap;
 final class RecentWatches {
   private static final int MAX_WATCHES = 64;
 
-  /** How long a watch is remembered. A watcher requests no events while it drains its buffers. */
+  /**
+   * How long a watch is remembered. The time is long because a watcher that is still working
+   * through earlier events requests no new ones.
+   */
   private static final long RETENTION_MILLIS = 30_000;
 
   private record Watch(KeyInterval keys, int watchMessagesPerDelete) {}
@@ -24,7 +27,8 @@ final class RecentWatches {
   private final SequencedMap<Watch, Long> lastDeleteMillis = new LinkedHashMap<>();
 
   void recordDeliveredEvents(ReadEvents query, EventPage sent, long nowMillis) {
-    // A watch that filters by value type only wakes blocked Redis commands, and sends no messages.
+    // A watch that filters by value type is a balancer's own, for waking commands such as BLPOP,
+    // and sends no messages to clients.
     if (query.getOmitTypes() != 0
         || sent.getEventsList().stream().noneMatch(RecentWatches::isDelete)) {
       return;

@@ -47,8 +47,8 @@ final class ResolveThrottle {
   }
 
   /**
-   * Blocks the resolver's steps while a coordinator is active, because only the coordinator pauses
-   * between steps.
+   * Blocks the resolver's steps while a coordinator is active. The coordinator pauses between its
+   * steps, and the resolver would otherwise fill those pauses.
    */
   synchronized void recordCoordinatorStep(long nowMillis) {
     coordinatorUntilMillis = nowMillis + COORDINATOR_ACTIVE_MILLIS;

@@ -21,9 +21,9 @@ import java.util.Set;
 
 /**
  * Lists one page of keys in storage order, slot by slot. This is a sequential read, whereas {@link
- * KeyListing} looks up each record separately. A slot is listed only by the group that serves it,
- * and only while no transaction's lock or write intent (a large transaction's provisional write) is
- * about to change its keys.
+ * KeyListing} lists in key order and so looks up each record separately. A slot is listed only by
+ * the group that serves it, and only while no transaction's lock or write intent (the provisional
+ * write of a transaction that spans several log entries) is about to change its keys.
  */
 final class SlotListing {
   private static final int MAX_RECORDS = 2_048;

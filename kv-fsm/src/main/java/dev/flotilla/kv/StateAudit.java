@@ -34,7 +34,9 @@ import java.util.TreeSet;
  *
  * <p>The audit also checks parts (sub-records of a key, such as the pages of a collection). Each
  * set of parts must have exactly one owner: a key, a large transaction's write intent, or a garbage
- * record that schedules their deletion.
+ * record that schedules their deletion. A large transaction is one that spans several log entries,
+ * and stores each key's lock and pending write as an intent. An attempt is one try of a
+ * transaction.
  *
  * @param actualIndexHash the hash of the actual entries of all indexes and of the lock table
  * @param expectedIndexHash the hash of the entries that the records require. This hash also differs

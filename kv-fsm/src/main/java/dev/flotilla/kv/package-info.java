@@ -1,5 +1,5 @@
 /**
- * The replicated state machine of the sharded key-value store, which implements slots, revisions,
+ * The replicated state machine of a group that stores the keys of some slots, with revisions,
  * client sessions for deduplication, and expiry. The state is a deterministic function of the Raft
  * log: this package uses no randomness, threads or files, and no clock other than the entries'
  * timestamps.

@@ -18,9 +18,18 @@ import java.util.Objects;
 final class DeferredDeletes {
   private static final int FORMAT = 1;
   private static final byte[] EMPTY = new byte[0];
+
+  /**
+   * The lower bound of the storage keys of the markers, one of which is stored for each deferred
+   * delete.
+   */
   private static final byte[] FIRST = MvccKeys.deferred(ByteString.EMPTY);
+
   private static final int MAX_BATCH_BYTES = 2 << 20;
 
+  /**
+   * The stored records. {@code replace} takes a record's old and new value, each null if absent.
+   */
   private final MvccState state;
 
   /**

@@ -102,6 +102,7 @@ final class EventReader {
       }
     }
 
+    /** Builds a change's event. The flag of {@code toProto} includes the value. */
     private Event event(VersionedStore.Change change) {
       Event.Builder event = Event.newBuilder();
       if (change.delete()) {

@@ -155,8 +155,9 @@ final class LeaseTable {
   /**
    * Generates an unused, positive id that looks random, because clients build key names from lease
    * ids. The mixing function is a bijection (SplitMix64), so generated ids repeat only after 2^62
-   * leases. Every store generates the same sequence, which is why balancers and Java clients put a
-   * random id into each grant request instead.
+   * leases. Every store generates the same sequence, so an id may also have been used by a cluster
+   * whose data was copied into this one. Balancers and Java clients therefore put a random id into
+   * each grant request instead.
    */
   private long generateId() {
     while (true) {

@@ -29,6 +29,8 @@ public record MvccAudit(long stateHash, long keyspaceHash, long keys, long keyBy
           if (area >= RecordKeys.EXPIRY) {
             return false;
           }
+          // The digest is a sum of hashes, so the change from no record to this one is the record's
+          // hash.
           long change = StateDigest.change(key, null, value);
           sums[0] += change;
           ByteString userKey = MvccKeys.userKeyOfCurrent(key);

@@ -93,6 +93,10 @@ final class MvccCommandExecutor {
     return executeOnce(command, bytes);
   }
 
+  /**
+   * Executes a command unless the client's session already has its result. The client will not
+   * retry sequence numbers below {@code ackedBelow}.
+   */
   private byte[] executeOnce(Command command, byte[] bytes) {
     SessionTable.Answer answer =
         sessions.executeOnce(

@@ -38,6 +38,10 @@ final class MvccKeys {
 
   private MvccKeys() {}
 
+  /**
+   * Returns the key of the record that deduplicates a client's retries, given the halves of its
+   * 128-bit id.
+   */
   static byte[] session(long clientHigh, long clientLow) {
     byte[] key = RecordKeys.allocateWithPrefix(SESSION, 16);
     RecordKeys.putLong(key, AREA_BYTES, clientHigh);

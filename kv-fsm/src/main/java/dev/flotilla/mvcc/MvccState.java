@@ -18,7 +18,9 @@ final class MvccState extends ReplicatedState {
 
   private final DeferredDeletes deferredDeletes = new DeferredDeletes(this);
 
+  /** Whether a log entry has set the settings. Until then, the defaults apply. */
   private boolean configured;
+
   private MvccSettings settings = MvccSettings.DEFAULT;
   private long revision;
 

@@ -48,7 +48,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
    * Loads the state from the engine. Closing the state machine closes the engine.
    *
    * @param initialSettings the settings that the first leader proposes. Settings take effect only
-   *     through the log, and later leaders propose only their {@code keepRevisions}
+   *     through the log. Later leaders propose only their {@code keepRevisions}, the number of
+   *     revisions that auto-compaction retains
    */
   public MvccStateMachine(KvEngine engine, MvccSettings initialSettings) {
     super(engine, MvccState::new);
@@ -75,7 +76,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     state().recordTermStart(entry.term(), entry.stampMillis());
     compaction.autoCompact();
     compaction.removeNextBatch();
-    // A large delete leaves its values in place, and later entries move them to the history.
+    // Deleted values move from the current records to the history records. A large delete leaves
+    // that work to later entries, so as not to stall the group.
     state().deferredDeletes().moveNextBatch();
     deletesLeft = state().settings().cleanupBatchSize();
   }

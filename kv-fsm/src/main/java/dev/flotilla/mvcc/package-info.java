@@ -35,9 +35,10 @@
  * but its records are removed later. Each log entry removes at most a configured number of
  * compacted events, and expires leases until the same number of keys are deleted. While work
  * remains, the state machine has the leader propose further entries. All keys of a lease are
- * deleted in one revision, up to {@code maxChanges} keys; later entries delete the rest. From
- * feature level 3 (the cluster-wide format version) on, a large delete leaves its values in place,
- * and later entries move them to the history ({@code DeferredDeletes}).
+ * deleted in one revision, up to the limit on changes per revision ({@code maxChanges}); later
+ * entries delete the rest. From feature level 3 (the cluster-wide format version) on, a large
+ * delete leaves its values in place, and later entries move them to the history ({@code
+ * DeferredDeletes}).
  *
  * <h2>Leases</h2>
  *

@@ -14,7 +14,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Counters. */
+/** Tests the add operation on counters. */
 class AddTest {
   private final KvReplica replica = KvReplica.owningAll();
 
@@ -99,7 +99,7 @@ class AddTest {
         .isEqualTo(Status.STATUS_INVALID);
   }
 
-  /** H57: the answer of an add shows the sum of its own time, whatever was added since. */
+  /** H57: a retried add returns its original sum, regardless of later additions. */
   @Test
   void h57_aRepeatedAddTakesEffectOnceAndHasOneAnswer() {
     replica.apply(put("text", "forty"));

@@ -181,7 +181,7 @@ class BatchTest {
   @Test
   void aNumberBelongsToOneCommand() {
     replica.apply(from(CLIENT, 1, batch(SLOT_OF_A, put("a", "1"))));
-    // Its session has no fingerprint, so it matches every command.
+    // A format 1 command stores no fingerprint in its session, so any retry appears to match it.
     replica.applyRaw(
         false,
         Format1Commands.newBuilder()

@@ -18,7 +18,7 @@ import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.SlotRange;
 
-/** Commands and queries as clients write them. */
+/** Factory methods for client commands and queries. */
 final class Commands {
   static final Condition ALWAYS = Condition.getDefaultInstance();
   static final Condition IF_ABSENT = Condition.newBuilder().setAbsent(true).build();
@@ -98,7 +98,7 @@ final class Commands {
         .build();
   }
 
-  /** The command as number seq of a client that still waits for everything. */
+  /** Adds a client ID and sequence number to the command, acknowledging no earlier responses. */
   static Command from(long client, long seq, Command command) {
     return from(client, seq, 0, command);
   }
@@ -127,7 +127,7 @@ final class Commands {
     return Command.newBuilder().setAssignSlots(assign).build();
   }
 
-  /** Whether a node must have proposed these commands. */
+  /** Returns whether any of the commands assigns slots, which only a node may propose. */
   static boolean assignsSlots(java.util.List<byte[]> commands) {
     return commands.stream()
         .map(bytes -> Messages.parse(Command.parser(), bytes))

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class EvictionTest {
-  /** Of each key of {@link #fill}. */
+  /** The size of each key plus value that {@link #fill} writes. */
   private static final int BYTES = 20;
 
   private final KvReplica replica = KvReplica.owningAll();

@@ -66,7 +66,7 @@ class ExpiryTest {
 
   @Test
   void anExpiredKeyIsAbsentThoughTheSweepHasNotReachedIt() {
-    // More keys fall due at once than one entry sweeps.
+    // More keys expire together than one log entry sweeps.
     int keys = 600;
     replica.applyEntry(
         IntStream.range(0, keys)
@@ -78,7 +78,7 @@ class ExpiryTest {
       assertThat(replica.get("{s}" + i).getStatus()).isEqualTo(Status.STATUS_NOT_FOUND);
     }
     assertThat(replica.query(Commands.list("", 1_000)).getKeysCount()).isZero();
-    int last = 599; // swept last or not, it is absent, and can be written again
+    int last = 599; // absent and writable, whether or not it has been swept yet
     assertThat(replica.apply(delete("{s}" + last)).getExisted()).isFalse();
     assertThat(replica.apply(put("{s}" + last, "w")).getExisted()).isFalse();
     int entries = 0;
@@ -152,7 +152,9 @@ class ExpiryTest {
     assertThat(replica.machine.wake()).isEmpty();
   }
 
-  /** The same command is proposed again only after a pause, so each sweep needs another one. */
+  /**
+   * An identical command is proposed again only after a pause, so each sweep's command must differ.
+   */
   @Test
   void whatOneSweepLeavesIsSweptWithoutAPause() {
     Command[] many = new Command[600];

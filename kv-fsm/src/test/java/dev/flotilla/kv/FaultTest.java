@@ -26,7 +26,7 @@ class FaultTest {
   private final KvStateMachine machine =
       new KvStateMachine(engine, new KvOptions(1, List.of(KvReplica.ALL_SLOTS)));
 
-  /** H9: the applied position moves only with what was applied. */
+  /** H9: the applied position advances only when entries were actually applied. */
   @Test
   void h9_aFailedWriteDoesNotMoveTheAppliedPosition() {
     machine.apply(List.of(entry(1, machine.wake().orElseThrow().command())));
@@ -36,7 +36,7 @@ class FaultTest {
     assertThat(machine.applied()).isEqualTo(new AppliedPosition(1, 1));
   }
 
-  /** H30: after a fault nothing is served from what may be half a batch. */
+  /** H30: after a fault the state may hold a partial batch, so nothing is served from it. */
   @Test
   void h30_afterAFaultTheStateMachineServesNothing() {
     engine.failing = true;
@@ -53,8 +53,8 @@ class FaultTest {
   }
 
   /**
-   * H9, H36, H37: a batch that finds no room leaves nothing behind, in memory neither, and is the
-   * same batch when it is applied again, whole or in pieces.
+   * H9, H36, H37: a batch that fails on a full disk changes nothing on disk or in memory, and has
+   * the same effect when it is reapplied, whole or in pieces.
    */
   @Test
   void h36_whatFoundNoRoomIsAppliedOnceAndWhole() {

@@ -6,11 +6,14 @@ import dev.flotilla.testing.Fuzzer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Messages changed in their text format, so that they parse and have strange contents. */
+/**
+ * Fuzzes protobuf messages in text format, which yields messages that parse but have unusual
+ * contents.
+ */
 public final class FuzzedMessages {
   private FuzzedMessages() {}
 
-  /** Gives texts; {@link #parsed} makes messages of them. */
+  /** Returns a fuzzer of text-format inputs, which {@link #parsed} converts to messages. */
   public static Fuzzer texts(String name, List<? extends Message> examples) {
     Fuzzer fuzzer = Fuzzer.of(name).allow(TextFormat.ParseException.class);
     examples.forEach(example -> fuzzer.examples(example.toString()));
@@ -18,7 +21,9 @@ public final class FuzzedMessages {
   }
 
   /**
-   * @throws TextFormat.ParseException when the text is no such message
+   * Converts a text-format message to its binary encoding.
+   *
+   * @throws TextFormat.ParseException if the text is not a valid message of this type
    */
   public static byte[] parsed(byte[] text, Message.Builder message)
       throws TextFormat.ParseException {

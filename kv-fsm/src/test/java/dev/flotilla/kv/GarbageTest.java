@@ -13,7 +13,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which writes make a replica rewrite its files. A backup sends rewritten files again. */
+/**
+ * Tests which writes make a replica rewrite its SST files. This matters because a backup must
+ * upload rewritten files again.
+ */
 final class GarbageTest {
   private static final int KEYS = 400;
 

@@ -48,7 +48,9 @@ import java.util.function.Function;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The parts of typed keys: their edits, their limits and their removal. */
+/**
+ * Tests the edits, limits and removal of parts (sub-records of a typed key, such as B+tree pages).
+ */
 final class KeyPartsTest {
   private static final String MIB = "x".repeat(1 << 20);
 
@@ -88,7 +90,7 @@ final class KeyPartsTest {
     assertThat(replica.apply(txn(otherType)).getStatus()).isEqualTo(STATUS_CONDITION_FAILED);
   }
 
-  /** They share the slot and the revision of their creation. */
+  /** Both keys have the same slot and the same creation revision. */
   @Test
   void keysOfOneTransactionHavePartsOfTheirOwn() {
     replica.apply(txn(create("{t}a", "", content(1, "a")), create("{t}b", "", content(1, "b"))));

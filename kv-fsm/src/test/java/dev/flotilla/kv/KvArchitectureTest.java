@@ -20,7 +20,7 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import org.junit.jupiter.api.Test;
 
-/** The walls of this module. */
+/** Checks the dependency rules of this module. */
 class KvArchitectureTest {
   private static final String MOVE = "dev.flotilla.kv.move";
   private static final String OPERATION = "dev.flotilla.kv.operation";
@@ -37,7 +37,7 @@ class KvArchitectureTest {
     "org.jspecify..",
     "com.google.protobuf..",
     "com.dynatrace.hash4j.hashing..",
-    "java.nio", // buffers; files and channels are in packages below
+    "java.nio", // buffers only; files and channels are in subpackages
     "dev.flotilla.kv..",
     "dev.flotilla.mvcc..",
     "dev.flotilla.proto.kv.v1..",
@@ -55,7 +55,10 @@ class KvArchitectureTest {
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("dev.flotilla.kv", "dev.flotilla.mvcc");
 
-  /** No clock, no thread, no randomness, no file: a state machine is a function of its log. */
+  /**
+   * A state machine must be a pure function of its log, so it uses no clocks, threads, randomness
+   * or files.
+   */
   @Test
   void theStateMachineKnowsOnlyItsProtocolItsEngineAndItsWall() {
     classes()
@@ -120,7 +123,9 @@ class KvArchitectureTest {
         .check(CLASSES);
   }
 
-  /** They see one record and the codecs of numbers, so they can neither read more nor store. */
+  /**
+   * Operations see only one record and the number codecs, so they cannot read or write other state.
+   */
   @Test
   void operationsCannotReachTheState() {
     noClasses()

@@ -20,8 +20,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * H30: commands and queries that are nearly valid have an answer, the same on every replica. The
- * text format makes messages that parse and have strange contents.
+ * H30: every fuzzed command and query gets a result, which is the same on all replicas. Fuzzing the
+ * text format yields messages that parse but have unusual contents.
  */
 @Isolated("the fuzzer reads System.out")
 class KvFuzzTest {
@@ -119,7 +119,8 @@ class KvFuzzTest {
     CommandResult result = one.applyBytes(command).getFirst();
     assertThat(other.applyBytes(command).getFirst()).isEqualTo(result);
     assertThat(other.machine.stateHash()).isEqualTo(one.machine.stateHash());
-    // A session stores the failure of a transaction's operation, whatever it is, and a wrong type.
+    // Any failed transaction operation and any type error is stored in the retry session, which
+    // changes the hash.
     if (result.getStatus() == Status.STATUS_INVALID
         && !result.hasFailedOp()
         && result.getTypeValue() == 0) {

@@ -14,8 +14,8 @@ import java.util.List;
 import org.assertj.core.api.Assertions;
 
 /**
- * A state machine with a log in front of it: the entries it is given get the next index and the
- * time shown here.
+ * Drives a state machine as a Raft log would. Each entry gets the next index and the timestamp
+ * {@code nowMillis}.
  */
 final class KvReplica implements AutoCloseable {
   static final SlotRange ALL_SLOTS = new SlotRange(0, 16_384);
@@ -69,14 +69,14 @@ final class KvReplica implements AutoCloseable {
     return results;
   }
 
-  /** The group's time that queries come with; 0 = the replicated clock counts. */
+  /** The group time passed with queries, or 0 to use the replicated clock. */
   long groupMillis;
 
   void waitMillis(long millis) {
     nowMillis += millis;
   }
 
-  /** Lets time pass in the log as well. */
+  /** Advances the time and applies a tick, so that the replicated clock advances too. */
   void tickAfter(long millis) {
     waitMillis(millis);
     apply(Commands.tick());
@@ -119,7 +119,7 @@ final class KvReplica implements AutoCloseable {
     }
   }
 
-  /** What is kept up step by step must be what a look at everything finds. */
+  /** Returns the incrementally maintained hash and counts, which a full scan must reproduce. */
   private StateAudit expectedAudit() {
     StateAudit audit = machine.audit();
     KvStats stats = machine.stats();

@@ -37,7 +37,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A large value is read only for those who ask for it. */
+/** A large value is read from the engine only by operations that need its content. */
 final class LargeValuesTest {
   private static final int KEYS = 20;
   private static final String LARGE = "v".repeat(100_000);
@@ -81,7 +81,7 @@ final class LargeValuesTest {
     return IntStream.range(0, KEYS).mapToObj(i -> command.apply("k" + i)).toArray(Command[]::new);
   }
 
-  /** Without the audit, which reads everything. */
+  /** Applies the commands without the usual state audit, which would read every value. */
   private List<CommandResult> apply(Command... commands) {
     List<byte[]> bytes = Arrays.stream(commands).map(Command::toByteArray).toList();
     long index = replica.machine.applied().index() + 1;
@@ -190,7 +190,7 @@ final class LargeValuesTest {
     assertNoValueWasRead(0);
   }
 
-  /** An earlier release changes the records, and leaves the summaries as they are. */
+  /** Simulates an earlier release, which changes records without updating their summaries. */
   @Test
   void summariesCountNoLongerAfterAnEarlierReleaseHasWritten() {
     Map<byte[], byte[]> summaries = new TreeMap<>(Arrays::compareUnsigned);
@@ -221,7 +221,7 @@ final class LargeValuesTest {
     replica.applyEntry(forAll(Commands::delete));
   }
 
-  /** Release 0.4.0 has given the hash for this log. */
+  /** The expected hash was computed by release 0.4.0 for the same log. */
   @Test
   void theStateHashIsThatOfReadingEveryValue() {
     SplittableRandom random = new SplittableRandom(5);

@@ -113,11 +113,12 @@ class ListingTest {
     assertThat(page.getNextKey().toStringUtf8()).isEqualTo("k101");
   }
 
-  /** Else a list of names would keep writes waiting while it reads gigabytes. */
+  /** Otherwise a keys-only listing could block writes while it reads gigabytes. */
   @Test
   void aPageOfLargeRecordsEndsEarly() {
     List<String> keys = IntStream.range(100, 370).mapToObj(i -> "k" + i).toList();
-    putAll(keys.stream(), "v".repeat(32_000)); // too short for a summary, so it is read
+    // too small to have a summary record, so read in full
+    putAll(keys.stream(), "v".repeat(32_000));
     assertThat(replica.query(list("", 1_000)).getKeysCount()).isEqualTo(263);
     assertThat(all(KeyInterval.ofPrefix(utf8("")), 1_000)).isEqualTo(keys);
   }
@@ -143,7 +144,7 @@ class ListingTest {
     }
   }
 
-  /** Entries of the index are in memory, on their way to the engine, or there. */
+  /** Index entries may be in the write-back cache, in a running flush, or in the engine. */
   @Test
   void aListIsCompleteWhileRecordsMoveToTheEngine() {
     KvEngine engine =

@@ -10,10 +10,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-/**
- * H30: whatever a client sends is answered with a value, the same on every replica, and stops
- * nobody.
- */
+/** H30: any client input produces the same result on every replica and never crashes one. */
 class MalformedInputTest {
   private final KvReplica replica = KvReplica.owningAll();
 

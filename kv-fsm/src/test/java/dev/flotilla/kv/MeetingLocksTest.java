@@ -130,7 +130,7 @@ final class MeetingLocksTest {
   @Test
   void aListWaitsForEveryLockThatWasThereWhenItBegan() {
     CommandResult first = replica.apply(prepare(FIRST, put("{t}a", "")));
-    // Its transaction may have committed, and its caller may be the one who lists.
+    // This lock's transaction may have committed, and its client may be the one listing the keys.
     CommandResult second = replica.apply(prepare(SECOND, put("{t}b", "")));
     QueryResult refusal = replica.query(list("", 10));
     Query retry = list("", 10).toBuilder().setMetLock(refusal.getLocked().getLock()).build();

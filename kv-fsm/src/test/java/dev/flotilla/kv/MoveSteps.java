@@ -21,7 +21,10 @@ import dev.flotilla.slot.Slots;
 import java.util.List;
 import java.util.Objects;
 
-/** One move of the slot of the hash tag {@code {t}}, step by step. Its id is also its epoch. */
+/**
+ * Runs one migration of the slot of the hash tag {@code {t}}, step by step. The move's id also
+ * serves as its epoch.
+ */
 final class MoveSteps {
   static final int SLOT = Slots.of(new byte[] {'t'});
   static final int SOURCE_GROUP = 7;

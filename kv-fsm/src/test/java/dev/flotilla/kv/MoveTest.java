@@ -27,13 +27,13 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a move carries, and what each side does with steps that come twice, late or too early. */
+/** Tests what a slot move transfers, and how each side handles duplicate, late and early steps. */
 class MoveTest {
   private final KvReplica source = KvReplica.owningAll();
   private final KvReplica target = MoveSteps.withoutSlots(KvSettings.DEFAULT);
   private final MoveSteps move = new MoveSteps(source, target, 10);
 
-  /** All records but those of the group itself. */
+  /** Returns all records except the group's metadata. */
   private static List<String> records(KvReplica replica) {
     List<String> records = new ArrayList<>();
     HexFormat hex = HexFormat.of();
@@ -46,7 +46,7 @@ class MoveTest {
     return records;
   }
 
-  /** Without the audit of each entry, which would take long. */
+  /** Writes all keys in one log entry, because auditing the state after each key would be slow. */
   private void fill(int keys, long ttlMillis) {
     Command[] puts = new Command[keys];
     for (int i = 0; i < keys; i++) {
@@ -150,7 +150,7 @@ class MoveTest {
     }
     ok(send(target, move.activate()));
     assertThat(target.get("{t}599").getStatus()).isEqualTo(Status.STATUS_NOT_FOUND);
-    target.apply(put("{t}599", "new")); // while its old entry still waits
+    target.apply(put("{t}599", "new")); // before the expired version is swept
     KvReplica restarted = restart(target);
     applyWakes(restarted);
     assertThat(restarted.machine.stats().keys()).isEqualTo(1);
@@ -296,7 +296,7 @@ class MoveTest {
     assertThat(source.machine.freesSpace(move.importing(move.nextPage()).toByteArray())).isFalse();
   }
 
-  /** A state machine that knows only what the engine holds. */
+  /** Simulates a restart by opening a new state machine on the same engine. */
   private static KvReplica restart(KvReplica replica) {
     KvReplica restarted = new KvReplica(replica.engine, KvOptions.unassigned());
     restarted.nowMillis = replica.nowMillis;

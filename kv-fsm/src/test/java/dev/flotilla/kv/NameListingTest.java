@@ -17,7 +17,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A list of names has the keys of any other list, and reads only records that may have expired. */
+/**
+ * Tests that a names-only listing returns the same keys as a full listing, and reads only records
+ * that may have expired.
+ */
 final class NameListingTest {
   private static final int KEYS = 100;
 

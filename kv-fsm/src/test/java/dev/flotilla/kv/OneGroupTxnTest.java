@@ -34,7 +34,10 @@ import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Transactions and snapshots that need no lock, and the fields that came with them. */
+/**
+ * Tests single-group transactions and snapshot reads, which need no locks, and related fields such
+ * as the change revision.
+ */
 final class OneGroupTxnTest {
   private final KvReplica replica = KvReplica.owningAll();
 

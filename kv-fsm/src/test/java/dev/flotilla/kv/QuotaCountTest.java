@@ -18,7 +18,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The replica also compares every count with a walk, after each entry. */
+/** After each entry, the test replica also verifies every quota count against a full scan. */
 class QuotaCountTest {
   private final KvReplica replica = KvReplica.owningAll();
 

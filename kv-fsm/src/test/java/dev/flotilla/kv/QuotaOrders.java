@@ -19,7 +19,7 @@ import java.util.List;
 import java.util.Objects;
 import org.assertj.core.api.Assertions;
 
-/** The steps of quotas, as their keeper sends them. */
+/** Builds and sends quota commands and queries, as the control plane does. */
 final class QuotaOrders {
   private QuotaOrders() {}
 
@@ -47,7 +47,7 @@ final class QuotaOrders {
     return parse(replica.applyRaw(false, step.build().toByteArray()).getFirst());
   }
 
-  /** Sets the rules, and lets the walks end. */
+  /** Sets the rules, and runs the scans that count their usage to completion. */
   static void set(KvReplica replica, QuotaRule... rules) {
     begin(replica, replica.machine.applied().index(), rules);
     finishWalks(replica);
@@ -73,7 +73,7 @@ final class QuotaOrders {
     return parse(replica.machine.query(query.toByteArray(), 0)).getUsesList();
   }
 
-  /** Of the only quota. */
+  /** Returns the usage of the replica's only quota. */
   static QuotaUse use(KvReplica replica) {
     List<QuotaUse> uses = uses(replica);
     Assertions.assertThat(uses).hasSize(1);

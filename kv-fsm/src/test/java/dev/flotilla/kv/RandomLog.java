@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.Random;
 
 /**
- * A log as rude clients and changing leaders write it: few keys, retries, late and out of order
- * numbers, short lives, clocks that jump, garbage, reassigned slots.
+ * Generates a log as misbehaving clients and changing leaders would write it: few keys, retries,
+ * late and reordered sequence numbers, short TTLs, clock jumps, garbage and slot reassignments.
  */
 final class RandomLog {
   private final Random random;

@@ -52,8 +52,9 @@ import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Random transactions on collections against maps. Their slot moves and is restored meanwhile, also
- * while locks hold edits and while garbage waits for the sweep.
+ * Checks random transactions on collections against a model built from maps. Meanwhile the slot is
+ * moved and restored, even while locks hold pending edits or deleted parts await garbage
+ * collection.
  */
 final class RandomPartsTest {
   private static final List<String> KEYS = List.of("{t}a", "{t}b", "{t}c");
@@ -193,7 +194,10 @@ final class RandomPartsTest {
     other = source;
   }
 
-  /** The new group has only the one slot. It ends the locks as the old one would have. */
+  /**
+   * Restores the slot into a new group that owns no other, and resolves its locks as the old group
+   * would have.
+   */
   private void restore() {
     KvCopy old = new KvCopy(owner.engine);
     List<SlotRange> slots = List.of(new SlotRange(MoveSteps.SLOT, MoveSteps.SLOT + 1));

@@ -17,7 +17,7 @@ final class RandomTxnLog {
   private final KvReplica replica;
   private final List<CommittedEntry> log = new ArrayList<>();
 
-  /** Steps that somebody has sent, and that may arrive at any time. */
+  /** Transaction steps that are in flight and may arrive at any time. */
   private final List<Command> sent = new ArrayList<>();
 
   RandomTxnLog(long seed, KvOptions options) {

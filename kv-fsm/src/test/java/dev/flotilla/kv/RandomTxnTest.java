@@ -41,11 +41,13 @@ import java.util.Set;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Random transactions against a map, in one step and through locks. */
+/** Compares random transactions, both single-step and two-phase, with a map as the model. */
 final class RandomTxnTest {
   private static final List<String> KEYS = List.of("{t}a", "{t}b", "{t}c", "x", "y");
 
-  /** A key of the model; its slots count their revisions in {@link #revisions}. */
+  /**
+   * The state of a key in the model. {@link #revisions} holds the revision counter of each slot.
+   */
   private record Cell(String value, long revision, long change, long expiresAt) {}
 
   private final KvReplica replica = KvReplica.owningAll();

@@ -28,7 +28,7 @@ import java.util.Random;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The stored bytes are a format: these vectors change only with a new version byte. */
+/** Pins the storage format. These test vectors may change only with a new version byte. */
 class RecordFormatTest {
   private static final HexFormat HEX = HexFormat.of();
 
@@ -168,7 +168,7 @@ class RecordFormatTest {
     }
   }
 
-  /** H30: damage is not guessed at. */
+  /** H30: a damaged record is rejected rather than interpreted. */
   @Test
   void aRecordCutShortOrOfAnotherVersionIsRefused() {
     byte[] record =

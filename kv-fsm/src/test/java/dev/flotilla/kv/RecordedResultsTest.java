@@ -38,9 +38,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Two groups execute a long log and must do exactly what release 0.3.0 did with it. Otherwise
- * replicas of two releases diverge, and a retry misses its stored answer. Never record the hashes
- * again from a later release, and never change what is drawn: a new operation gets its own test.
+ * Two groups execute a long log and must behave exactly as release 0.3.0 did. Otherwise, replicas
+ * of different releases diverge, and a retry misses its stored result. Never re-record the hashes
+ * from a later release, and never change the random workload: a new operation needs a separate
+ * test.
  */
 final class RecordedResultsTest {
   private static final Map<String, String> HASHES_OF_0_3_0 =
@@ -127,9 +128,10 @@ final class RecordedResultsTest {
   }
 
   /**
-   * One answer differs on purpose: 0.3.0 refused to read a key that is too long, which is absent
-   * now, as MalformedInputTest shows. No replica stores the answer of a read. Such a read is left
-   * out, because it would count as load of its slot. And a read has gained the change revision.
+   * Returns a read's response as 0.3.0 gave it, undoing two intended differences that are safe
+   * because no replica stores read responses. First, 0.3.0 returned no change revision. Second, it
+   * rejected an overlong key instead of reporting it as absent (see MalformedInputTest). Such a key
+   * is not actually read here, because that would count as load on its slot.
    */
   private byte[] answerAsOf030(KvReplica replica, Query get) {
     long millis = replica.nowMillis + 300;
@@ -152,7 +154,10 @@ final class RecordedResultsTest {
     }
   }
 
-  /** Enough ascending keys for {@link NewKeys}, and more than one sweep removes. */
+  /**
+   * Writes enough ascending keys to exercise {@link NewKeys}, and more than a single expiry sweep
+   * can remove.
+   */
   private void load() {
     String prefix = "{l}" + sent.size() + "/";
     List<Command> writes = new ArrayList<>(List.of(Commands.add(prefix + 100, 1)));

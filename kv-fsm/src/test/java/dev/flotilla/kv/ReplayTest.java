@@ -23,9 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * One log, many lives: whatever engine, however cut into batches, wherever it crashed or was
- * replaced by a checkpoint, a replica gives the same answers and has the same hash at the same
- * index.
+ * Tests deterministic replay. The same log yields the same results and state hash at each index,
+ * regardless of the storage engine, batch boundaries, crashes and checkpoint installs.
  */
 class ReplayTest {
   private static final KvSettings SMALL = new KvSettings(64, 256, 4, 3_000, 12_000);
@@ -69,8 +68,8 @@ class ReplayTest {
   }
 
   /**
-   * H36: the restart stands exactly where the flush left it, and the log from there leads to the
-   * same state.
+   * H36: a restart resumes exactly at the flushed index, and replaying the rest of the log yields
+   * the same state.
    */
   @Test
   void h36_rocksDbComesBackAtTheFlushedIndexAndReplayLeadsToTheSameState() {
@@ -95,8 +94,8 @@ class ReplayTest {
   }
 
   /**
-   * H57: sessions are in every snapshot, so a retry is answered from the table on a replica that
-   * never saw the command.
+   * H57: snapshots include retry sessions, so even a replica that never applied a command
+   * deduplicates its retry.
    */
   @Test
   void h57_sessionsTravelInCheckpoints() throws IOException {
@@ -111,7 +110,7 @@ class ReplayTest {
     KvStateMachine target = new KvStateMachine(rocks("target"), OPTIONS);
     target.install("snapshot");
     assertThat(target.applied()).isEqualTo(new AppliedPosition(2, 1));
-    assertThat(target.wake()).isPresent(); // the session's expiry came along
+    assertThat(target.wake()).isPresent(); // the session's expiry was restored too
     assertThat(target.apply(List.of(entry(3, command))).getFirst().getFirst()).isEqualTo(answer);
     target.close();
   }

@@ -59,7 +59,9 @@ class SessionTest {
     assertThat(replica.value("k")).isEqualTo("v");
   }
 
-  /** A client that restarts and counts from 1 again must not take old answers for its own. */
+  /**
+   * A client that restarts its sequence numbers at 1 must not get the results of earlier commands.
+   */
   @Test
   void aNumberThatComesWithAnotherCommandIsRefused() {
     Command first = from(CLIENT, 1, put("{s}k", "v"));
@@ -203,7 +205,7 @@ class SessionTest {
     assertThat(replica.apply(command).getStatus()).isEqualTo(Status.STATUS_OK);
   }
 
-  /** H57: after the answers are gone a late retry is refused, not carried out a second time. */
+  /** H57: after the stored results have expired, a late retry is rejected, not executed again. */
   @Test
   void h57_aRetryAfterTheSessionRetiredIsRefused() {
     Command command = from(CLIENT, 5, put("k", "mine"));
@@ -243,7 +245,9 @@ class SessionTest {
     assertThat(replica.apply(first)).isEqualTo(answer);
   }
 
-  /** H57: the age of a session is told by the entries' stamps, which can only go forward. */
+  /**
+   * H57: the age of a session is measured by log entry timestamps, and that time never goes back.
+   */
   @Test
   void h57_aLeaderWhoseClockIsBehindExpiresNothingAndBringsNothingBack() {
     replica.waitMillis(TTL * 10);

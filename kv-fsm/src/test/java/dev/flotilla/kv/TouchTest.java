@@ -19,7 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** New times to live, and writes that return the value. */
+/** Tests TTL updates, and writes that return the value. */
 class TouchTest {
   private final KvReplica replica = KvReplica.owningAll();
 

@@ -39,7 +39,10 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The steps of a transaction whose anchor {@code a} is in one group, and its locks in another. */
+/**
+ * Tests the steps of a two-phase commit whose primary key {@code a} (the anchor) is in one group
+ * and whose locks are in another.
+ */
 final class TwoGroupTxnTest {
   private static final Attempt FIRST = attempt(10, "a");
   private static final Attempt SECOND = attempt(20, "a");

@@ -39,7 +39,7 @@ import dev.flotilla.proto.operation.TxnLimits;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What reads, writes, lists and watches make of a key that is no string. */
+/** Tests how reads, writes, listings and watches handle keys that are not strings. */
 final class TypedKeyTest {
   private final KvReplica replica = KvReplica.owningAll();
 

@@ -48,7 +48,7 @@ final class TypedSteps {
     return PartEdit.newBuilder().setNumber(number).setContent(utf8(text)).build();
   }
 
-  /** The parts from 0 on, all with this text. */
+  /** Returns edits that set parts 0 to {@code count - 1} to the text. */
   static PartEdit[] contents(int count, String text) {
     return LongStream.range(0, count).mapToObj(i -> content(i, text)).toArray(PartEdit[]::new);
   }
@@ -101,7 +101,10 @@ final class TypedSteps {
     return count[0];
   }
 
-  /** Applies the commands that the group asks for at once. Returns their number. */
+  /**
+   * Applies the state machine's wake-up commands while one is due immediately. Returns their
+   * number.
+   */
   static int sweep(KvReplica replica) {
     int ticks = 0;
     while (replica.machine.wake().filter(wake -> wake.atMillis() == 0).isPresent()) {

@@ -54,7 +54,10 @@ class ValueLimitTest {
     }
   }
 
-  /** Release 0.4 allowed such a limit, and its log may hold a step that it has refused. */
+  /**
+   * Release 0.4 allowed such a limit but rejected such a transaction step. Replaying its log must
+   * reject the step again.
+   */
   @Test
   void onlyAStepThatSaysSoHasRoomForTheLargestValue() {
     raise(replica, ValueLimits.MAX_BYTES, false);

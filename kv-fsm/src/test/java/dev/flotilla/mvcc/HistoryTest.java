@@ -140,7 +140,10 @@ class HistoryTest {
         .containsExactly("k24999", "k24998", "k24997");
   }
 
-  /** What happens between the pages must not show. */
+  /**
+   * Reads the range in pages. If {@code disturbed}, writes between the pages, which must not affect
+   * the result.
+   */
   private RangeResponse inPages(RangeRequest range, boolean disturbed) {
     RangePages pages = new RangePages(range);
     int count = 0;
@@ -155,7 +158,7 @@ class HistoryTest {
     return pages.response();
   }
 
-  /** A key that is written often costs a read of an old revision no more than a few records. */
+  /** A read at an old revision visits only a few records, even for a key with many versions. */
   @Test
   void anOldRevisionIsReadPastManyVersionsOfAKey() {
     store.apply(MvccRequests.txn(MvccRequests.put("a", "0"), MvccRequests.put("b", "0")));

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 class LeaseTest {
-  /** How long a lease outlives its time, see {@link LeaseTable}. */
+  /** The milliseconds by which a lease outlives its TTL; see {@link LeaseTable}. */
   private static final long GRACE = 500;
 
   private final TestStore store =

@@ -23,7 +23,10 @@ import java.util.Random;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** H30: whatever a client sends gets the same answer everywhere, within limits, once. */
+/**
+ * H30: any client input must give the same result on every replica, stay within the limits, and
+ * take effect at most once.
+ */
 class LimitsTest {
   private final TestStore store =
       new TestStore(new MvccSettings(50_000, 128, 10, 20_000, 2, 10, 16, 60_000, 60_000, 0));
@@ -61,7 +64,7 @@ class LimitsTest {
         .contains("another command with the number 1");
   }
 
-  /** Its client was told that nothing happened. */
+  /** The client has already been told that the command had no effect. */
   @Test
   void aRefusedCommandHasNoEffectWhenAnEarlierCopyArrivesLate() {
     Command command = numbered(MvccRequests.txn(MvccRequests.put("k", "v", 7)), 5, 1);

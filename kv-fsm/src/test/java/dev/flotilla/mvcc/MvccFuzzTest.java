@@ -21,8 +21,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * H30: commands and queries that are nearly valid have an answer, the same on every replica. The
- * text format makes messages that parse and have strange contents.
+ * H30: every fuzzed command and query gets a result, identical on all replicas. Fuzzing the
+ * protobuf text format yields well-formed messages with unusual contents.
  */
 @Isolated("the fuzzer reads System.out")
 class MvccFuzzTest {
@@ -89,7 +89,7 @@ class MvccFuzzTest {
       one = new TestStore();
       other = new TestStore();
     }
-    one.work(); // each entry would do a part of it
+    one.work(); // finish deferred work, which any entry would advance
     other.work();
     long before = one.machine.stateHash();
     CommandResult result = one.applyBytes(command);
@@ -100,7 +100,10 @@ class MvccFuzzTest {
     }
   }
 
-  /** A session keeps refusals too. */
+  /**
+   * Returns whether the command has a retry session, which records even a rejection and so changes
+   * the state.
+   */
   private static boolean hasSession(byte[] bytes) {
     try {
       Command command = Command.parseFrom(bytes);

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What reads cost, in records and deletion markers passed, as a store grows and ages. */
+/** Bounds the cost of reads, in records and tombstones scanned, as a store grows and ages. */
 final class ReadCostTest {
   private final TestStore store =
       new TestStore(

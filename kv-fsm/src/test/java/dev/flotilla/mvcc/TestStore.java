@@ -16,7 +16,8 @@ import dev.flotilla.simulation.model.MvccRequests;
 import java.util.List;
 
 /**
- * A store with a log in front of it. Each command is an entry, stamped with the time shown here.
+ * An MVCC state machine with a simulated log. Each command becomes one entry, with the timestamp
+ * {@link #nowMillis}.
  */
 final class TestStore implements AutoCloseable {
   final MvccStateMachine machine;
@@ -36,7 +37,8 @@ final class TestStore implements AutoCloseable {
   }
 
   /**
-   * @param work whether to do the work that the state machine asks for at its start
+   * Creates a store. If {@code work} is true, applies the commands that the state machine requests
+   * at startup.
    */
   TestStore(KvEngine engine, MvccSettings settings, boolean work) {
     machine = new MvccStateMachine(engine, settings);
@@ -72,13 +74,13 @@ final class TestStore implements AutoCloseable {
     }
   }
 
-  /** Lets time pass in the log. */
+  /** Advances the clock and applies a tick entry. */
   void tickAfter(long millis) {
     nowMillis += millis;
     apply(MvccRequests.tick());
   }
 
-  /** Applies what the state machine asks for until it has no more work that is due. */
+  /** Applies the state machine's scheduled commands until none is due, and returns their number. */
   int work() {
     int steps = 0;
     while (machine.wake().isPresent() && machine.wake().get().atMillis() <= nowMillis) {

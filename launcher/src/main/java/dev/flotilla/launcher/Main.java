@@ -40,6 +40,8 @@ public final class Main {
     Locale.setDefault(Locale.ROOT);
     // Netty derives its channel ids from a MAC address, and warns on a machine without one.
     System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:00");
+    // Records the write errors that PrintStream swallows, so that lost output causes a failing exit
+    // code.
     CheckedOutput output = new CheckedOutput(new FileOutputStream(FileDescriptor.out));
     System.setOut(new PrintStream(output, true, StandardCharsets.UTF_8));
     System.setErr(

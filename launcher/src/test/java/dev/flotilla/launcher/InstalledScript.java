@@ -29,7 +29,7 @@ record InstalledScript(Path home) {
     return Files.writeString(file, text);
   }
 
-  /** Those in {@code bin} are on the script's PATH. */
+  /** Writes an executable file. Files in {@code bin} are on the script's PATH. */
   void program(String name, String text) throws IOException {
     Files.setPosixFilePermissions(file(name, text), PosixFilePermissions.fromString("rwx------"));
   }

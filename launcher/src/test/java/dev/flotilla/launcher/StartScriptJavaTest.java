@@ -9,7 +9,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which Java the start script takes. */
+/** Tests which Java runtime the start script selects. */
 final class StartScriptJavaTest {
   @TempDir private Path home;
 

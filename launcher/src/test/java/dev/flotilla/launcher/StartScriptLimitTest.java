@@ -9,7 +9,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A node on a machine of 24 GiB, whose files about control groups lie in a temporary folder. */
+/**
+ * Tests how the start script detects memory limits on a fake 24 GiB machine, with cgroup files in a
+ * temporary directory.
+ */
 final class StartScriptLimitTest {
   @TempDir private Path home;
 

@@ -112,7 +112,7 @@ final class StartScriptMemoryTest {
     assertThat(started.lines()).singleElement().asString().startsWith("error: memory: expected");
   }
 
-  /** Sizes with their MiB, rounded down. Those with 0 are no sizes. */
+  /** Each row has a size and its value in MiB, rounded down, or 0 if the size is invalid. */
   @ParameterizedTest
   @CsvSource({
     "512M, 512",

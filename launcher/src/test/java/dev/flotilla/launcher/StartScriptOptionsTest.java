@@ -93,7 +93,7 @@ final class StartScriptOptionsTest {
     assertThat(flags("FLOTILLA_JAVA_OPTS=", "restore target")).doesNotContain(threshold);
   }
 
-  /** The cache would hold machine code for the processor that made it. */
+  /** Machine code in the AOT cache would be specific to the CPU that created it. */
   @ParameterizedTest
   @ValueSource(strings = {"FLOTILLA_START_CACHE=", "FLOTILLA_START_CACHE=none"})
   void noMachineCodeIsReadFromAStartCacheOrWrittenIntoOne(String variables) throws Exception {
@@ -143,7 +143,10 @@ final class StartScriptOptionsTest {
     assertThat(started.lines()).singleElement().asString().contains("/lib is missing");
   }
 
-  /** They inherit JAVA_TOOL_OPTIONS, and a JVM with two collectors does not start. */
+  /**
+   * Forked tools inherit JAVA_TOOL_OPTIONS, and a JVM does not start if two garbage collectors are
+   * selected.
+   */
   @Test
   void theToolsThatTheBuildForksGetNoCollector() throws IOException {
     assertThat(Files.readAllLines(Path.of("..", "pom.xml")))

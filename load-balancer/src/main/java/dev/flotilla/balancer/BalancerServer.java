@@ -195,8 +195,10 @@ public final class BalancerServer implements AutoCloseable {
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
     List<String> seeds = options.seeds();
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
+    // With true, the nodes list this process as a balancer.
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, true);
     closers.push(admin::close);
+    // Heartbeats detect which nodes this balancer cannot reach, and report them to the others.
     GrpcHeartbeats heartbeats = new GrpcHeartbeats(network);
     closers.push(heartbeats::close);
     BalancerHeartbeats linkMonitor =
@@ -461,6 +463,7 @@ public final class BalancerServer implements AutoCloseable {
     return new JwtVerifier(options, keys, InstantSource.system());
   }
 
+  /** Creates a poller of the nodes' status that requests no hashes of the replicas' states. */
   private static ClusterMonitor createMonitor(GrpcClusterAdmin admin) {
     return new ClusterMonitor(admin, System::currentTimeMillis, STATUS_TIMEOUT, false);
   }

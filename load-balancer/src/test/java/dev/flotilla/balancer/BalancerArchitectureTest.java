@@ -8,7 +8,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import org.junit.jupiter.api.Test;
 
-/** Who may know whom. */
+/** Checks the dependency rules of the balancer's packages. */
 final class BalancerArchitectureTest {
   private static final JavaClasses CLASSES =
       new ClassFileImporter()
@@ -65,7 +65,7 @@ final class BalancerArchitectureTest {
         .check(CLASSES);
   }
 
-  /** Only a balancer with an endpoint for traces loads that class. */
+  /** {@code OtlpSpans} is loaded only if a tracing endpoint is configured. */
   @Test
   void oneClassKnowsOpenTelemetry() {
     noClasses()

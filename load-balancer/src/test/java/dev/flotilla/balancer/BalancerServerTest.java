@@ -57,7 +57,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Whole balancers, over real sockets, before nodes that keep their state in a map they share. */
+/**
+ * Tests complete balancers over real sockets, in front of fake nodes that share one map as their
+ * state.
+ */
 final class BalancerServerTest {
   private final Network network = new Network(1);
   private final HttpClient http = HttpClient.newHttpClient();

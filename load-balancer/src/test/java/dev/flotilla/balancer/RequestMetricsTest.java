@@ -45,7 +45,7 @@ class RequestMetricsTest {
     assertThat(timed()).isOne();
   }
 
-  /** Otherwise an outage would make the median look better. */
+  /** Timing immediate rejections would improve the median latency during an outage. */
   @Test
   void whatIsRefusedAtOnceIsCountedButNotTimed() {
     metrics.refused(

@@ -188,6 +188,7 @@ public final class Credentials implements AutoCloseable {
     listeners.add(listener);
   }
 
+  /** Returns the identities (cluster, role and name) in this process's certificate. */
   public List<CertificateIdentity> identities() {
     return CertificateIdentity.of(current.chain().getFirst());
   }

@@ -17,7 +17,7 @@ class ReplyBudgetTest {
     return budget.open(() -> disconnected.add(name));
   }
 
-  /** Returns what it holds afterwards. */
+  /** Reserves memory until the account is refused, and returns the bytes reserved. */
   private static int fill(ReplyBudget.Account account) {
     int bytes = 0;
     while (account.tryReserve(10)) {

@@ -10,8 +10,8 @@ import org.junit.jupiter.api.Test;
 
 final class ProtoArchitectureTest {
   /**
-   * Generated messages and builders are most of the module. Their small interfaces name the same
-   * types, and stand for them here.
+   * Matches the generated messages and builders, which make up most of the module and are skipped.
+   * Their small {@code OrBuilder} interfaces reference the same types and are checked instead.
    */
   private static final Pattern BULK =
       Pattern.compile(".*/proto/\\w+/v\\d+/[\\w$]+(?<!OrBuilder|Grpc)\\.class");

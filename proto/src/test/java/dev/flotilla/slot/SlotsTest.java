@@ -7,7 +7,10 @@ import org.junit.jupiter.api.Test;
 
 final class SlotsTest {
 
-  /** Vectors of the Redis Cluster specification and CRC catalogues: a format, never to change. */
+  /**
+   * Test vectors from the Redis Cluster specification and CRC catalogues. The key-to-slot mapping
+   * must never change.
+   */
   @Test
   void matchesTheVectorsOtherClusterClientsUse() {
     assertThat(slot("123456789")).isEqualTo(0x31C3 % Slots.COUNT);
@@ -34,7 +37,7 @@ final class SlotsTest {
     return Slots.of(key.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Bit by bit, as the definition has it. */
+  /** Computes the slot of the whole key, ignoring hash tags, with a bitwise reference CRC16. */
   private static int crcOfWhole(String key) {
     int crc = 0;
     for (byte b : key.getBytes(StandardCharsets.UTF_8)) {

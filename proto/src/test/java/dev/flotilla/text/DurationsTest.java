@@ -27,7 +27,10 @@ final class DurationsTest {
     assertThat(Durations.parse(" " + text + "\r")).isEqualTo(expected);
   }
 
-  /** Files and flags took 12 digits and us; routes took 15 digits and d, up to 2^53 ms. */
+  /**
+   * In 0.3, files and flags accepted 12 digits and the unit {@code us}. HTTP routes accepted 15
+   * digits and the unit {@code d}, up to 2^53 ms.
+   */
   @Test
   void whatRelease03ReadKeepsItsMeaning() {
     Map<String, Long> millis =

@@ -27,6 +27,7 @@ public interface BackupHandler {
   /** The maximum time for which {@link #hold} delays proposals, whatever the caller requests. */
   int MAX_HOLD_MILLIS = 1_000;
 
+  /** The maximum size of the log entries that one call of {@link #readLog} may request. */
   int MAX_PAGE_BYTES = 4 << 20;
 
   /**

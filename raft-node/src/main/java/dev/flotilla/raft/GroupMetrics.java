@@ -46,6 +46,7 @@ public final class GroupMetrics {
   /** The duration of each flush of the state machine to disk. */
   public final DurationStat flush = new DurationStat();
 
+  /** The time that the state machine takes to write each checkpoint (the files of a snapshot). */
   public final DurationStat checkpoint = new DurationStat();
 
   /** The duration of each installation of a snapshot. */

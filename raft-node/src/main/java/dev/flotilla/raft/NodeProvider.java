@@ -62,6 +62,7 @@ public interface NodeProvider {
       return CompletableFuture.failedFuture(new UnsupportedOperationException());
     }
 
+    /** Returns the groups that have data on this node, whether or not their replicas are open. */
     SortedSet<Integer> storedGroups();
 
     /** Sets the addresses of the nodes that joined after this node was configured. */

@@ -45,6 +45,10 @@ public final class RaftNode implements AutoCloseable {
     this.stop = running.stop();
   }
 
+  /**
+   * Returns the factory of the node's implementation, which is loaded as a service to avoid a
+   * package cycle.
+   */
   static NodeProvider provider() {
     return ServiceLoader.load(NodeProvider.class, NodeProvider.class.getClassLoader())
         .findFirst()

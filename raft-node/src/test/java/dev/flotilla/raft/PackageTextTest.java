@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** The program in the package's text is compiled and run as it stands there. */
+/** Compiles and runs the example program in package-info.java verbatim. */
 @Isolated("replaces System.out")
 final class PackageTextTest {
   private static final int MAX_LINES = 45;

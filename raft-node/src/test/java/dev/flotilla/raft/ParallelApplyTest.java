@@ -37,7 +37,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One node with its threads, whose state machines can be made to wait as for a disk. */
+/**
+ * Tests parallel apply on one node with real threads, whose state machines can block as if on disk
+ * I/O.
+ */
 final class ParallelApplyTest {
   private static final int GROUPS = 6;
   private static final int TIMEOUT_SECONDS = 60;
@@ -52,7 +55,9 @@ final class ParallelApplyTest {
   private NioDisk disk;
   private RaftNode node;
 
-  /** Counts its commands, in a field that only the node's locks publish. */
+  /**
+   * Counts commands in a plain field, so visibility between threads depends on the node's locking.
+   */
   private final class Counter implements SimpleStateMachine {
     private long count;
 

@@ -17,16 +17,14 @@ import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
 import org.junit.jupiter.api.Test;
 
-/** The walls between the packages of this module. */
+/** Enforces the dependency rules between the packages of this module. */
 final class RaftArchitectureTest {
   private static final JavaClasses MODULE =
       new ClassFileImporter()
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .importPackages("dev.flotilla.raft");
 
-  /**
-   * Ways out of determinism: other threads, clocks, files, sockets, and randomness nobody seeded.
-   */
+  /** Sources of nondeterminism: threads, clocks, files, sockets and unseeded randomness. */
   private static final DescribedPredicate<JavaClass> THE_WORLD =
       resideInAnyPackage(
               "java.util.concurrent..",
@@ -115,13 +113,15 @@ final class RaftArchitectureTest {
         .dependOnClassesThat(
             resideInAnyPackage("java.nio.file..", "java.nio.channels..")
                 .or(named("java\\.io\\.(File|RandomAccessFile|FileInputStream|FileOutputStream)"))
-                // Names a file, touches none.
+                // A Path only names a file and does not access it.
                 .and(not(named("java\\.nio\\.file\\.Path")))
                 .as("files"))
         .check(MODULE);
   }
 
-  /** The transport's redialling and back-off live on real time, outside of what is simulated. */
+  /**
+   * The transport is exempt: it is not simulated, and uses real time for reconnection and backoff.
+   */
   @Test
   void clocksAreReadByTheRealClockOnly() {
     noClasses()

@@ -14,7 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A command's work follows from what it is asked for, and not from what else its keys hold. */
+/**
+ * Tests that a command's cost depends on what it requests rather than on the total size of its
+ * keys.
+ */
 class CommandCostTest {
   private final RedisFixture redis = new RedisFixture();
 

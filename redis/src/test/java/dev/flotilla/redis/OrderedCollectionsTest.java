@@ -27,7 +27,7 @@ class OrderedCollectionsTest {
     return ReplyText.of(redis.run(line));
   }
 
-  /** Through a balancer that has no page in its cache. */
+  /** Runs the command through a new balancer, whose page cache is empty. */
   private String runCold(String line) {
     return ReplyText.of(redis.addBalancer().connect().run(line));
   }

@@ -16,13 +16,13 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** The walls of this module. */
+/** Checks the dependency rules of this module. */
 class RedisArchitectureTest {
   private static final String ROOT = "dev.flotilla.redis";
   private static final String[] MACHINERY =
       rooms("engine", "session", "read", "lane", "large", "listing", "runtime");
 
-  /** What the families of commands are written with. */
+  /** The packages that the command families build on. */
   private static final String[] FOUNDATIONS = rooms("resp", "syntax", "view", "command", "tree");
 
   private static final String[] FAMILIES =
@@ -39,7 +39,7 @@ class RedisArchitectureTest {
           "sort",
           "lua");
 
-  /** A look at the name of a row, or at the first word of a command, that decides something. */
+  /** Matches code that branches on a command's name, taken from its spec or its first argument. */
   private static final Pattern COMPARED_NAME =
       Pattern.compile(
           "(spec|spec\\(\\)|command)\\.name\\(\\)\\s*\\.(equals|startsWith|endsWith|contains|matches)"

@@ -26,15 +26,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a later release may store is refused, and stays as it is. */
+/** Tests that data in formats that a later release might write is rejected and left unchanged. */
 class UnknownFormsTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("redis/0/k");
 
   private final RedisFixture redis = new RedisFixture();
 
   /**
-   * HEADER stands for a stream's 40 bytes, ID for the 16 of the id 1-0, and GROUPS for the further
-   * trees with one group.
+   * Parses hex with placeholders: HEADER is a stream's 40-byte header, ID the 16 bytes of the id
+   * 1-0, and GROUPS the additional trees of a stream with one consumer group.
    */
   private static ByteString hex(String spaced) {
     String digits =
@@ -158,7 +158,7 @@ class UnknownFormsTest {
     assertThat(ReplyText.of(redis.run("DEL k"))).as(form).isEqualTo(":1");
   }
 
-  /** A balancer of 0.4.0 is sure to refuse bytes after the tree of the entries. */
+  /** A 0.4.0 balancer is guaranteed to reject any bytes that follow the entry tree. */
   @Test
   void groupsFollowTheFormOfOlderStreamsAndGoWithoutATrace() {
     String older = "01 28HEADER 00 010000 00 16 10ID 04 01660176";
@@ -169,7 +169,7 @@ class UnknownFormsTest {
     assertThat(root()).isEqualTo(hex(older));
   }
 
-  /** A balancer of 0.5.0 is sure to refuse another first byte. */
+  /** A 0.5.0 balancer is guaranteed to reject a different format byte. */
   @Test
   void deadlinesHaveTheirOwnFormatAndGoWithoutATrace() {
     redis.pipeline("HSET k a 1 b 2", "HPEXPIREAT k " + 0x200_0000_0000L + " FIELDS 1 b");

@@ -59,7 +59,7 @@ public final class BackupScenarios {
         new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
             .generateForControlPlane(profile.faults);
     // Pause a slot migration at some of its steps while the backup takes a consistent cut (one log
-    // position per group).
+    // position per group). The three zeros are the fault's duration, node and group.
     for (MoveStep step : MoveStep.values()) {
       if (random.nextInt(3) == 0) {
         faults.addFirst(

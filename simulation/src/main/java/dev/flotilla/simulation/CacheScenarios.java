@@ -40,10 +40,12 @@ final class CacheScenarios {
         at < base.faultsEndMillis();
         at += MAX_PAUSE_MILLIS + random.nextInt(MAX_MILLIS_BETWEEN_PAUSES)) {
       int millis = 20 + random.nextInt(MAX_PAUSE_MILLIS);
+      // The last argument selects the balancer.
       faults.add(new Fault(Fault.Kind.BALANCER_PAUSE, at, millis, 0, 1, random.nextInt(2)));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
-    // Add the two balancers and their clients, and leave the nodes' disk limits unchanged.
+    // Add the two balancers and their clients. The argument false keeps the free disk space below
+    // which nodes reject writes unchanged.
     return TxnScenarios.withClients(Scenario.Feature.CACHES, base.withFaults(faults), false);
   }
 }

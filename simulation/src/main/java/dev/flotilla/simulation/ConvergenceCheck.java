@@ -13,7 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Checks that a simulated cluster has converged after all faults have ended. */
+/**
+ * Checks that a simulated cluster has converged after all faults have ended.
+ *
+ * @param world the simulated cluster, whose hosts are its nodes
+ */
 record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedControlPlane control) {
   /**
    * Describes the conditions for convergence that do not hold yet. The list is empty once the

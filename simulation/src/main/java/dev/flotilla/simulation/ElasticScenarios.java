@@ -19,9 +19,9 @@ import java.util.TreeSet;
 /**
  * Generates simulation scenarios for clusters with a control plane, in which groups are added and
  * removed and slots migrate. The size limits are larger than those of {@link Scenarios}, because
- * the slot table is a single log entry of 16 KiB. The clusters have both sharded ({@code KV}) and
- * etcd-compatible ({@code MVCC}) groups. A profile selects the allowed faults, which end at {@code
- * chaosMillis}.
+ * the slot table is a single log entry of 16 KiB. {@code KV} groups divide the slots among them,
+ * whereas an {@code MVCC} group stores a whole etcd-compatible keyspace. A profile selects the
+ * allowed faults, which end at {@code chaosMillis}.
  */
 final class ElasticScenarios {
   private static final int REPLICAS = 3;
@@ -69,7 +69,7 @@ final class ElasticScenarios {
       groups.add(3);
     }
     if (random.nextInt(3) == 0) {
-      // Add an etcd-compatible group besides the metadata group and the sharded ones.
+      // Add an etcd-compatible group besides the metadata group and the KV groups.
       groups.add(Topology.KEYSPACE);
     }
     TreeMap<Integer, SortedSet<Integer>> membersByGroup = new TreeMap<>();

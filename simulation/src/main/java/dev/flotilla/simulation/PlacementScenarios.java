@@ -54,8 +54,9 @@ public final class PlacementScenarios {
   }
 
   /**
-   * Returns a placement scenario with the given faults. The network is otherwise reliable, so that
-   * every unhealthy node has a known cause.
+   * Returns a placement scenario with the given faults. The cluster has both slot-owning ({@code
+   * KV}) and etcd-style ({@code MVCC}) groups. The network is otherwise reliable, so that every
+   * unhealthy node has a known cause.
    */
   public static Scenario of(long seed, Topology topology, List<Fault> faults, int chaosMillis) {
     SplittableRandom random = new SplittableRandom(~seed);
@@ -95,6 +96,7 @@ public final class PlacementScenarios {
       }
       membersByGroup.put(group, members);
     }
+    // Up to three spare nodes may join later, and there are one or two balancers.
     return new Topology(
         initialNodes + random.nextInt(4),
         membersByGroup,

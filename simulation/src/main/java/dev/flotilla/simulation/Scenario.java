@@ -29,7 +29,8 @@ public record Scenario(
     Set<Feature> features) {
 
   /**
-   * The state machine types: the sharded key-value store, the etcd-compatible MVCC store, or both.
+   * The state machine types: the key-value store whose keys are spread over groups by slot, the
+   * etcd-compatible MVCC store in a single group, or both.
    */
   public enum Store {
     KV,

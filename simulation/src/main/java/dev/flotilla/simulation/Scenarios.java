@@ -222,7 +222,8 @@ public final class Scenarios {
 
   /**
    * A family of scenarios, which selects the state machine type (the sharded {@code KV} store, the
-   * etcd-compatible {@code MVCC} store, or both) and the allowed faults.
+   * etcd-compatible {@code MVCC} store, or both) and the allowed faults. Profiles that are built on
+   * another profile's scenario inherit its faults, and need not list any.
    */
   public enum Profile {
     /** Swarm testing of the sharded store: each run enables a random subset of the fault kinds. */

@@ -179,7 +179,8 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
 
   /**
    * Returns the feature level, the cluster-wide version that enables new formats. Half of the seeds
-   * use the newest level, at which groups delete expired keys in the background.
+   * use the newest level, at which groups delete expired keys in the background, and the others use
+   * that of release 0.5.
    */
   private int featureLevel() {
     return DeterministicRandom.below(random.longAt(83, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_5;

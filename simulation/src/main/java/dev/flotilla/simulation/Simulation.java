@@ -73,6 +73,8 @@ public final class Simulation {
   private static final long MAX_EVENTS = 4_000_000;
 
   private final Scenario scenario;
+
+  /** The simulated time, network, hosts and balancers, with the run's first invariant violation. */
   private final World world;
 
   /** Checks the changes to the cluster state that the metadata group stores. */
@@ -153,7 +155,7 @@ public final class Simulation {
         elastic.addFieldExpiry();
       }
       if (scenario.features().contains(Scenario.Feature.REDIS_BURSTS)) {
-        // Replaces the ordinary Redis clients with bursts of concurrent writes.
+        // Replaces the other Redis clients with bursts of concurrent writes.
         elastic.addRedisBursts();
       }
       if (transactions != null || redis != null) {

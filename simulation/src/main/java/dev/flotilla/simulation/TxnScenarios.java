@@ -25,6 +25,8 @@ public final class TxnScenarios {
   /**
    * Generates a scenario based on one with slot migrations ({@code ELASTIC}). One seed in four also
    * has backups, and one in four has batched writes.
+   *
+   * @param clients the kind of transactional clients to add
    */
   static Scenario generate(long seed, Scenario.Feature clients) {
     Scenario base =
@@ -46,8 +48,8 @@ public final class TxnScenarios {
             .generateForTransactions());
     faults.sort(Comparator.comparingInt(Fault::atMillis));
     // Arguments: clients, operations per client, keys and think time; the percentages of reads,
-    // conditional writes, clients that number their own requests, lease reads and expiring keys;
-    // and the deduplication window.
+    // conditional writes, clients that assign their own sequence numbers for deduplication, lease
+    // reads and expiring keys; and the deduplication window.
     WorkloadPlan workload =
         new WorkloadPlan(
             1 + random.nextInt(3),

@@ -4,9 +4,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tries every order of a register's operations, without memo, without order of trial, and with
- * every revision an open write may have had: slow, obvious, and written apart from what it is
- * compared with.
+ * A reference linearizability checker for a register: slow, simple, and independent of the real
+ * checker. Tries every order of the operations and every possible revision of an indeterminate
+ * write, without memoization or heuristics.
  */
 final class BruteForce {
   private final List<RecordedOperation> operations;

@@ -21,7 +21,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Histories whose verdict is known. A checker that gets one of them wrong judges nothing. */
+/** Validates the linearizability checker on histories with a known verdict. */
 class CalibrationTest {
   private final LinearizabilityChecker checker =
       new LinearizabilityChecker(LinearizabilityChecker.Budget.DEFAULT);

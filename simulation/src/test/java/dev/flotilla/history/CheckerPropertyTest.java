@@ -7,7 +7,7 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
 /**
- * The checker against a search so plain that it cannot be wrong, and against what is legal by
+ * Tests the checker against a brute-force search, and on histories that are linearizable by
  * construction.
  */
 class CheckerPropertyTest {
@@ -41,7 +41,7 @@ class CheckerPropertyTest {
       }
       illegal += legal ? 0 : 1;
     }
-    // Both verdicts are met often enough to be worth comparing.
+    // Both verdicts must occur often enough for the comparison to be meaningful.
     assertThat(illegal).isBetween(1_000, 5_000);
   }
 

@@ -3,7 +3,7 @@ package dev.flotilla.history;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A history written by hand: who did what from when to when, and what they were told. */
+/** Builds a history by hand from each operation's start time, end time, action and result. */
 final class HistoryBuilder {
   static final String KEY = "k";
 

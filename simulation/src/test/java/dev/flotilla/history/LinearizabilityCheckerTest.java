@@ -40,7 +40,10 @@ class LinearizabilityCheckerTest {
             });
   }
 
-  /** A list with so many open appends that too many of their orders would have to be tried. */
+  /**
+   * Returns a history with so many indeterminate appends that their orderings exceed the search
+   * budget.
+   */
   private static List<RecordedOperation> hard(String key) {
     List<RecordedOperation> operations = new ArrayList<>();
     for (int i = 1; i <= 24; i++) {

@@ -24,7 +24,8 @@ final class RandomHistories {
   }
 
   /**
-   * @param openPercent how many commands never get an answer
+   * Returns a linearizable history in which about {@code openPercent} percent of the writes get no
+   * response.
    */
   List<RecordedOperation> legal(int clients, int operations, int openPercent) {
     values = 0;
@@ -61,7 +62,8 @@ final class RandomHistories {
         switch (random.nextInt(6)) {
           case 0 -> Condition.ABSENT;
           case 1 -> Condition.PRESENT;
-          case 2, 3 -> new Condition.RevisionIs(0); // replaced by one that may be right
+          // placeholder; a plausible revision is filled in later
+          case 2, 3 -> new Condition.RevisionIs(0);
           default -> Condition.NONE;
         };
     return switch (random.nextInt(8)) {
@@ -80,7 +82,7 @@ final class RandomHistories {
       Action action = guessed(plan.action(), counter);
       Answer answer;
       if (plan.effect() == RecordedOperation.NEVER) {
-        answer = new Answer.Absent(); // nobody is told
+        answer = new Answer.Absent(); // unused: the operation never returns
       } else if (action instanceof Action.Get) {
         answer = value == null ? new Answer.Absent() : new Answer.Found(value, revision);
       } else if (!holds(condition(action), value, revision)) {
@@ -106,7 +108,9 @@ final class RandomHistories {
     return told;
   }
 
-  /** Compare-and-set with a revision that is often right: clients read first. */
+  /**
+   * Gives a compare-and-set a revision that is often current, as if the client had read it first.
+   */
   private Action guessed(Action action, long counter) {
     Condition.RevisionIs near =
         new Condition.RevisionIs(Math.max(1, counter - (random.nextInt(3) == 0 ? 1 : 0)));
@@ -134,7 +138,10 @@ final class RandomHistories {
     };
   }
 
-  /** The same with one answer changed into one that a faulty database might have given. */
+  /**
+   * Returns a copy of the history with one response changed to one that a faulty database might
+   * give.
+   */
   List<RecordedOperation> mutated(List<RecordedOperation> legal) {
     List<RecordedOperation> mutated = new ArrayList<>(legal);
     List<Integer> answered = new ArrayList<>();
@@ -179,7 +186,7 @@ final class RandomHistories {
     return mutated;
   }
 
-  /** What another read of the run was told: an old state, or one still to come. */
+  /** Returns a read result that shows another write of the history, whether earlier or later. */
   private Answer anotherRead(List<RecordedOperation> legal, Answer own) {
     List<Answer> others = new ArrayList<>();
     for (RecordedOperation operation : legal) {

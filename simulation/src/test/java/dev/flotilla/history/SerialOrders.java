@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
-/** Runs transactions one at a time: to make legal histories, and to judge any by brute force. */
+/**
+ * Executes transactions serially, to generate legal histories and to check any history by brute
+ * force.
+ */
 final class SerialOrders {
   private SerialOrders() {}
 
@@ -36,7 +39,7 @@ final class SerialOrders {
     return false;
   }
 
-  /** Returns the steps with what their reads find. */
+  /** Executes the steps and returns them with the results of their reads. */
   private static List<Access> run(List<Access> steps, Map<String, List<String>> store) {
     List<Access> done = new ArrayList<>();
     for (Access step : steps) {
@@ -51,7 +54,10 @@ final class SerialOrders {
     return done;
   }
 
-  /** Transaction i takes effect at the time 10 i, if at all. The keys change as time passes. */
+  /**
+   * Generates a legal history in which transaction i takes effect at time 10 * i, if at all. The
+   * set of keys shifts over time.
+   */
   static List<RecordedTransaction> legal(SplittableRandom random, int size, int keys, int spread) {
     Map<String, List<String>> store = new HashMap<>();
     List<RecordedTransaction> history = new ArrayList<>();

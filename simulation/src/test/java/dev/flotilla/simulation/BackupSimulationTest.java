@@ -86,7 +86,9 @@ class BackupSimulationTest {
             CoverageMark.MOVE_COMMITTED);
   }
 
-  /** Only the nodes of {@code meta} and the keyspace are ahead, so slots can move meanwhile. */
+  /**
+   * Only the clocks of the metadata group and the keyspace are ahead, so slots can still migrate.
+   */
   @Test
   void everyCutRestoresWhileSlotsMoveAndClocksAreAnHourApart() {
     List<Fault> faults =

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /** Reads through the caches of two balancers, under the faults of the other profiles. */
 class CacheSimulationTest {
-  /** At least one of each kind of run. */
+  /** Enough seeds to run each kind of scenario at least once. */
   private static final int SEEDS = Math.max(5, SimulationTest.SEEDS / 10);
 
   @BeforeAll

@@ -24,7 +24,7 @@ public final class CachedRuns {
   private static final int START = 1_000;
   private static final int CHAOS_MILLIS = 5_000;
 
-  /** Slow enough for a write to pass while a roll call is on its way. */
+  /** Links slow enough for a write to complete while a roll call is in flight. */
   private static final LinkConditions LINKS =
       new LinkConditions(100_000, 4 * MILLIS, 0, 0, 0, 0, 0, true);
 
@@ -44,7 +44,7 @@ public final class CachedRuns {
     return withoutMeta(seed, 3, 1, LINKS, workload(8, 24, 30), faults);
   }
 
-  /** Few entries follow each other, so that an expired key stays stored for a while. */
+  /** Log entries are infrequent, so an expired key stays stored for a while. */
   public static Scenario quiet(long seed) {
     return withoutMeta(seed, 3, 1, LINKS, workload(1, 2, 300), List.of());
   }
@@ -104,7 +104,10 @@ public final class CachedRuns {
     return CacheScenarios.withCaches(ContendedRuns.cuts(seed));
   }
 
-  /** Connections at both of Redis's ports, whose second balancer is cut off for a moment. */
+  /**
+   * Clients use the Redis port and the stale-read port, and the second balancer is briefly
+   * partitioned.
+   */
   public static Scenario redis(long seed) {
     List<Fault> faults =
         List.of(
@@ -151,7 +154,7 @@ public final class CachedRuns {
         new Scenario(seed, Scenario.Store.KV, plan, links, workload, faults, CHAOS_MILLIS));
   }
 
-  /** An election takes less time than a roll call may wait. */
+  /** Shortens the Raft timeouts, so that an election finishes before a roll call times out. */
   private static RaftOptions hasty(RaftOptions drawn) {
     return new RaftOptions(
         40 * MILLIS,

@@ -51,7 +51,8 @@ public final class ContendedRuns {
     List<Fault> faults = new ArrayList<>();
     faults.add(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 8));
     faults.addAll(Collections.nCopies(6, fault(Kind.RESOLVES_HELD_IN_MOVE, START, 120, 0, 0)));
-    // Fences rise first. Then the coordinators are alone, so that no resolver hides their mistakes.
+    // Eager resolvers first raise the ballot fences. They then stop, so that they do not mask the
+    // coordinators' bugs.
     faults.add(fault(Kind.HASTY_RESOLVERS, 600, 1_200, 0, 5));
     faults.add(fault(Kind.TXN_TROUBLE, 600, 900, 0, 20));
     for (TxnStep step : TxnStep.ORDINARY) {
@@ -99,7 +100,7 @@ public final class ContendedRuns {
         false);
   }
 
-  /** One of these runs with Redis's clients in place of those of transactions. */
+  /** Returns the scenario with Redis clients instead of transaction clients. */
   public static Scenario ofRedis(Scenario run) {
     Set<Scenario.Feature> services = EnumSet.copyOf(run.features());
     services.remove(Scenario.Feature.TRANSACTIONS);
@@ -116,7 +117,7 @@ public final class ContendedRuns {
         services);
   }
 
-  /** One of these runs with hash fields that expire, and with one group's clock ahead. */
+  /** Returns the scenario with expiring hash fields, and with one group's clock ahead. */
   public static Scenario ofExpiringFields(Scenario run) {
     List<Fault> faults = new ArrayList<>(run.faults());
     faults.add(

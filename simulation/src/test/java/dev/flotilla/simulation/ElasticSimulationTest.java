@@ -26,12 +26,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.slf4j.LoggerFactory;
 
-/** Clusters with {@code meta} and the control plane, whose groups and nodes come and go. */
+/**
+ * Simulates clusters with a metadata group and control plane while groups and nodes are added and
+ * removed.
+ */
 class ElasticSimulationTest {
   /** These runs take several times as long as those of {@link SimulationTest}. */
   private static final int SEEDS = Math.max(1, (SimulationTest.SEEDS - 30) / 7);
 
-  /** With fewer, a mark that is not hit says nothing. */
+  /** With fewer seeds, a coverage mark may be missed by chance. */
   private static final int SEEDS_FOR_ALL_MARKS = 36;
 
   private static final int CHANGE_MILLIS = 1_500;
@@ -54,7 +57,7 @@ class ElasticSimulationTest {
               Stream.of(CoverageMark.values())
                   .filter(CoverageMark::needsOperator)
                   .filter(mark ->
-                      mark != CoverageMark.POWER_LOST_IN_TRIM) // rare, so it has a test of its own
+                      mark != CoverageMark.POWER_LOST_IN_TRIM) // rare, so it has a separate test
                   .toList());
     }
   }
@@ -109,7 +112,7 @@ class ElasticSimulationTest {
     return result;
   }
 
-  /** Each run takes the three leaders in turn, so that all of them are hit at the step. */
+  /** Each run hits the leaders of the source, target and metadata groups at the given step. */
   @Tag("slow")
   @ParameterizedTest
   @EnumSource(MoveStep.class)
@@ -158,7 +161,8 @@ class ElasticSimulationTest {
   /** Runs a seed's cluster on a good network, with these faults only. */
   private static RunResult run(long seed, Fault... faults) {
     ClusterPlan cluster = Scenarios.generate(seed, Profile.ELASTIC).cluster();
-    // A client that numbers its own commands reuses a number now and then, and is refused.
+    // No client assigns its own sequence numbers, because such clients sometimes reuse one and are
+    // rejected.
     WorkloadPlan workload = new WorkloadPlan(3, 150, 20, 50, 40, 20, 0, 0, 20, 8);
     RunResult result =
         Simulation.run(

@@ -10,14 +10,16 @@ import dev.flotilla.simulation.workload.WorkloadPlan;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Short runs in which Redis commands of a few records take the way of large transactions. */
+/** Short scenarios in which Redis commands on only a few records run as large transactions. */
 public final class LargeRuns {
   private static final int START = 1_000;
 
   /** Few and slow, because a balancer runs one large job at a time. */
   private static final WorkloadPlan CLIENTS = new WorkloadPlan(1, 400, 4, 30, 40, 20, 60, 0, 20, 8);
 
-  /** Leaves mostly the jobs of the observers, which write many slots. */
+  /**
+   * Nearly idle clients, so that most large jobs come from the observers, which write many slots.
+   */
   private static final WorkloadPlan IDLE_CLIENTS =
       new WorkloadPlan(1, 400, 4, 1_000, 40, 20, 60, 0, 20, 8);
 
@@ -46,8 +48,8 @@ public final class LargeRuns {
   }
 
   /**
-   * Few jobs with slow reads, so that keys often fall due between their Lock and their Prepare. A
-   * primary lock without intents outlasts the load.
+   * Few jobs with slow reads, so that keys often reach their expiry between Lock and Prepare. A
+   * primary lock without intents remains after the load ends.
    */
   public static Scenario quiet(long seed) {
     return of(

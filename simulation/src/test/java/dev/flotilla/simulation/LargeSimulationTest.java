@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /** Large transactions under killed balancers, failovers, moves, full disks and restores. */
 @Tag("slow")
 class LargeSimulationTest {
-  /** At least one of each kind of run. */
+  /** The number of seeds, enough for at least one run of each kind. */
   private static final int SEEDS = Math.max(4, SimulationTest.SEEDS / 20);
 
   @BeforeAll

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.slf4j.LoggerFactory;
 
-/** Clusters that look after themselves. Every run must end at a fixed point of the planner. */
+/** Simulates automatic placement and repair. Every run must end at a fixed point of the planner. */
 class PlacementSimulationTest {
   private static final int SEEDS = SimulationTest.SEEDS / 30;
 
@@ -64,7 +64,9 @@ class PlacementSimulationTest {
         .containsKey(CoverageMark.ENDED_WITHIN_ONE_OF_EVEN);
   }
 
-  /** The victim leads {@code meta}, so the driver must find its own node sick. */
+  /**
+   * The victim leads the metadata group, so the driver must detect that its own node is unhealthy.
+   */
   @Tag("slow")
   @ParameterizedTest
   @CsvSource({

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /** Quotas count, refuse and evict, while processes die, slots move and backups are restored. */
 @Tag("slow")
 class QuotaSimulationTest {
-  /** At least one of each kind of run. */
+  /** Enough seeds to run each kind of scenario at least once. */
   private static final int SEEDS = Math.max(12, SimulationTest.SEEDS / 15);
 
   @BeforeAll

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
 /** Redis's commands through two balancers, while leaders and balancers die and slots move. */
 @Tag("slow")
 class RedisSimulationTest {
-  /** At least one of each kind of run. */
+  /** The number of seeds, enough for at least one run of each kind. */
   private static final int SEEDS = Math.max(4, SimulationTest.SEEDS / 15);
 
   @BeforeAll

@@ -12,16 +12,22 @@ import java.util.TreeSet;
 import java.util.stream.IntStream;
 
 /**
- * Short runs with chosen faults. Each brings the planner up against some of its brakes, or the
- * backup service into a race.
+ * Short scenarios with hand-picked faults. Each one exercises some of the planner's safety limits,
+ * or provokes a race in the backup service.
  */
 public final class ScriptedRuns {
-  /** The first elections are over by then, and no node has run long enough to be given anything. */
+  /**
+   * The time in milliseconds at which the first elections are over, but no node has been up long
+   * enough for the planner to assign it anything.
+   */
   private static final int START = 1_500;
 
   private ScriptedRuns() {}
 
-  /** Three nodes join three, which have more replicas than one round of moves evens out. */
+  /**
+   * Three new nodes join three others, which hold more replicas than one round of moves can
+   * rebalance.
+   */
   public static Scenario growth(long seed) {
     Fault join = fault(Kind.JOIN, 2_000, 0, 0, 0);
     return PlacementScenarios.of(
@@ -54,7 +60,7 @@ public final class ScriptedRuns {
     return PlacementScenarios.of(seed, cluster(3, 3, 0, "123", "123", "123"), faults, 6_500);
   }
 
-  /** One node restarts, another is in maintenance for long, and a new one wants its share. */
+  /** One node restarts, another stays in maintenance for a long time, and a new node joins. */
   public static Scenario maintenance(long seed) {
     return PlacementScenarios.of(
         seed,
@@ -98,7 +104,7 @@ public final class ScriptedRuns {
         7_500);
   }
 
-  /** All disks are slow. Then two voters of one group are sick, and nobody else. */
+  /** All disks are slow. Afterwards, only two voters of one group are unhealthy. */
   public static Scenario sickness(long seed) {
     return PlacementScenarios.of(
         seed,
@@ -120,7 +126,7 @@ public final class ScriptedRuns {
         8_300);
   }
 
-  /** Cuts without a fault, apart from a group that loses its majority for a moment. */
+  /** Takes consistent cuts. The only fault is that one group briefly loses its majority. */
   public static Scenario cuts(long seed) {
     return BackupScenarios.of(
         seed,
@@ -129,12 +135,12 @@ public final class ScriptedRuns {
         6_000);
   }
 
-  /** The first backup is whole, and the later ones are not. */
+  /** The first backup is intact, and the later ones are damaged. */
   public static Scenario damagedBackups(long seed) {
     return backedUp(seed, fault(Kind.BACKUPS_DAMAGED, 2_000, 7_000, 0, 0));
   }
 
-  /** The time of {@code meta} jumps a month ahead, or the agent's clock does. */
+  /** The clock of either the metadata group or the backup agent jumps a month ahead. */
   public static Scenario wrongClocks(long seed) {
     return backedUp(
         seed,
@@ -143,13 +149,19 @@ public final class ScriptedRuns {
             : fault(Kind.AGENT_CLOCK_WRONG, 4_000, 4_000, 0, 30));
   }
 
-  /** The node of {@code meta} has no other group, so its clock ends no session of a client. */
+  /**
+   * Returns a backup scenario in which the metadata group's node hosts no other group, so that its
+   * clock cannot expire a client's session.
+   */
   private static Scenario backedUp(long seed, Fault fault) {
     return BackupScenarios.of(
         seed, withKeyspace(cluster(2, 2, 0, "1", "2"), "2"), List.of(fault), 9_000);
   }
 
-  /** Leaders that have lost their followers still answer the leader of {@code meta}. */
+  /**
+   * Leaders that are disconnected from their followers still respond to the metadata group's
+   * leader.
+   */
   public static Scenario desertedLeaders(long seed) {
     return BackupScenarios.of(
         seed,

@@ -20,17 +20,19 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 class SimulationTest {
-  /** The full build sets more. */
+  /** The number of seeds to run. The full build sets a higher number. */
   static final int SEEDS = Integer.getInteger("simulation.seeds", 30);
 
-  /** With fewer, a mark that is not hit says nothing. */
+  /** With fewer seeds, a coverage mark may be missed by chance. */
   private static final int SEEDS_FOR_ALL_MARKS = 300;
 
-  /** Hit once in some hundred seeds; these are too few to count on it. */
+  /**
+   * Coverage marks that are hit only once in several hundred seeds, which is too rare to require.
+   */
   private static final EnumSet<CoverageMark> RARE =
       EnumSet.of(CoverageMark.SNAPSHOT_INSTALLED_OVER_LONGER_LOG);
 
-  /** The gate draws it from the commit. */
+  /** CI derives the first seed from the commit. */
   private static final long FIRST_SEED = Long.getLong("simulation.from", 1);
 
   @BeforeAll
@@ -66,7 +68,10 @@ class SimulationTest {
     }
   }
 
-  /** Seed 1 always runs, so that a mark which it is known to hit does not depend on luck. */
+  /**
+   * Always includes seed 1, so that tests can rely on the coverage marks that this seed is known to
+   * hit.
+   */
   static CoverageMarks run(Profile profile, int seeds) {
     long started = System.nanoTime();
     List<RunResult> results =

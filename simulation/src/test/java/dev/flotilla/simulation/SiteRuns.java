@@ -10,8 +10,8 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Runs over sites that are 150 ms apart, each of which needs one of the rules. Nodes take the sites
- * in turn.
+ * Scenarios with sites that are 150 ms apart, each of which exercises one multi-site rule. Nodes
+ * are assigned to sites round-robin.
  */
 public final class SiteRuns {
   private SiteRuns() {}

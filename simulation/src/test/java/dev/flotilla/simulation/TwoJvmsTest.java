@@ -12,7 +12,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** The same seeds give the same runs in another virtual machine: nothing depends on its salts. */
+/**
+ * The same seeds give the same runs in another JVM, so nothing depends on identity hash codes or
+ * per-JVM hash salts.
+ */
 @Tag("slow")
 class TwoJvmsTest {
   private static final long FIRST = 40;

@@ -16,7 +16,7 @@ import org.slf4j.LoggerFactory;
 
 /** Transactions over several groups, with coordinators that die, late steps, moves and backups. */
 class TxnSimulationTest {
-  /** At least one of each kind of run. */
+  /** The number of seeds, enough for at least one run of each kind. */
   private static final int SEEDS = Math.max(4, SimulationTest.SEEDS / 15);
 
   @BeforeAll

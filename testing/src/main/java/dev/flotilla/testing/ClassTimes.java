@@ -24,7 +24,7 @@ final class ClassTimes {
     rows.add(row);
   }
 
-  /** The slowest class first, several on a line. */
+  /** Formats the classes' durations, slowest first and several per line. */
   synchronized List<String> lines() {
     List<String> lines = new ArrayList<>();
     for (Row row : rows.stream().sorted(Comparator.comparing(Row::seconds).reversed()).toList()) {
@@ -38,7 +38,7 @@ final class ClassTimes {
     return lines;
   }
 
-  /** In one write, because the tests of another module may append at the same time. */
+  /** Appends all rows in one write, because another module's tests may append concurrently. */
   synchronized void appendTo(Path file) {
     StringBuilder text = new StringBuilder();
     for (Row row : rows) {

@@ -15,10 +15,13 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.NullMarked;
 
-/** An HTTP proxy on loopback. Whatever host is asked for, it connects to one server there. */
+/**
+ * An HTTP proxy on loopback that forwards every request to one loopback server, regardless of the
+ * requested host.
+ */
 @NullMarked
 public final class MockProxy implements AutoCloseable {
-  /** The first line of each request that it has let through. */
+  /** The request line of each forwarded request. */
   public final List<String> passed = new CopyOnWriteArrayList<>();
 
   private final ServerSocket listener = new ServerSocket(0, 50, InetAddress.getByName("127.0.0.1"));
@@ -27,7 +30,9 @@ public final class MockProxy implements AutoCloseable {
   private final String login;
 
   /**
-   * @param login {@code user:password}, or empty if it asks for none
+   * Starts the proxy.
+   *
+   * @param login the required {@code user:password}, or empty for no authentication
    */
   public MockProxy(URI server, String login) throws IOException {
     serverPort = server.getPort();
@@ -35,7 +40,7 @@ public final class MockProxy implements AutoCloseable {
     threads.execute(this::accept);
   }
 
-  /** {@code host:port}. */
+  /** Returns the proxy's {@code host:port}. */
   public String address() {
     return "127.0.0.1:" + listener.getLocalPort();
   }
@@ -47,7 +52,7 @@ public final class MockProxy implements AutoCloseable {
         threads.execute(() -> serve(client));
       }
     } catch (IOException e) {
-      // It was closed.
+      // The listener was closed.
     }
   }
 

@@ -36,15 +36,15 @@ import org.jspecify.annotations.NullMarked;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One bucket and a token service on loopback, with the answers in which real services differ. It
- * checks no signature; SeaweedFS does that.
+ * A mock S3 bucket and STS endpoint on loopback that reproduces the differences between real
+ * providers. Signatures are not verified; the tests with SeaweedFS cover them.
  */
 @NullMarked
 public final class MockS3 implements AutoCloseable {
   public static final String BUCKET = "acme";
   public static final String ROLE_KEY = "ASIAROLE";
 
-  /** What the body of an error says. */
+  /** An error response. */
   public record Answer(int status, String code, String message) {
     /** The connection is closed without an answer. */
     public static final Answer RESET = new Answer(0, "", "");
@@ -97,23 +97,25 @@ public final class MockS3 implements AutoCloseable {
   }
 
   /**
+   * A received request.
+   *
    * @param action PUT, GET, HEAD, DELETE, LIST or STS
-   * @param key the object, the prefix of a listing, or the web identity's token
+   * @param key the object's key, the prefix of a listing, or the web identity token
    */
   public record Request(String action, String key, Headers headers) {}
 
-  /** Sees each request first, and may block. */
+  /** Intercepts each request before it is served, and may block. */
   public interface Fault {
-    /** Null to serve the request. */
+    /** Returns the error to inject, or null to serve the request. */
     @Nullable Answer answer(Request request) throws IOException, InterruptedException;
   }
 
   public final NavigableMap<String, byte[]> objects = new ConcurrentSkipListMap<>();
 
-  /** The objects that are not in the class STANDARD. A put takes an object out. */
+  /** The storage class of each object that is not STANDARD. A put resets the class. */
   public final Map<String, String> classes = new ConcurrentHashMap<>();
 
-  /** Those of {@link #classes} that can be read for now. */
+  /** The archived objects that have been temporarily restored and can be read. */
   public final Set<String> thawed = ConcurrentHashMap.newKeySet();
 
   public final Set<Mode> modes = ConcurrentHashMap.newKeySet();
@@ -138,7 +140,7 @@ public final class MockS3 implements AutoCloseable {
     server.start();
   }
 
-  /** With the certificate of a PKCS 12 file whose password is {@code test}. */
+  /** Starts an HTTPS mock with the certificate in a PKCS 12 file whose password is {@code test}. */
   public static MockS3 withTls(Path keyStore) throws IOException, GeneralSecurityException {
     char[] password = "test".toCharArray();
     KeyStore store = KeyStore.getInstance("PKCS12");

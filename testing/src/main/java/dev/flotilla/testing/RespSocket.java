@@ -12,9 +12,7 @@ import java.net.SocketException;
 import java.util.ArrayList;
 import java.util.List;
 
-/**
- * A client of Redis's protocol that shows replies as they were sent, with a blank for each CRLF.
- */
+/** A minimal RESP client that returns replies in wire format, with a space for each CRLF. */
 public final class RespSocket implements AutoCloseable {
   /** What {@link #read} returns once the server has closed the connection. */
   public static final String CLOSED = "(closed)";
@@ -41,7 +39,7 @@ public final class RespSocket implements AutoCloseable {
     return socket;
   }
 
-  /** A command as libraries send it. */
+  /** Encodes a command as a RESP array of bulk strings. */
   public static String command(String... words) {
     StringBuilder text = new StringBuilder("*" + words.length + "\r\n");
     for (String word : words) {
@@ -55,7 +53,7 @@ public final class RespSocket implements AutoCloseable {
     return this;
   }
 
-  /** Sends a command whose words have blanks between them, and reads one reply. */
+  /** Sends a command with space-separated arguments and reads one reply. */
   public String call(String line) throws IOException {
     return write(command(line.split(" ", -1))).read();
   }

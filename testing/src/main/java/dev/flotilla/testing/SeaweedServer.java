@@ -38,7 +38,7 @@ public final class SeaweedServer implements AutoCloseable {
         .findFirst();
   }
 
-  /** Starts it and waits until it takes objects. */
+  /** Starts the server and waits until it accepts uploads. */
   public SeaweedServer(Path program, Path folder) throws IOException {
     Files.createDirectories(folder);
     Path users =
@@ -86,7 +86,10 @@ public final class SeaweedServer implements AutoCloseable {
     }
   }
 
-  /** A folder below {@code /buckets} is a bucket. */
+  /**
+   * Probes with an upload, which also creates the bucket: each directory under {@code /buckets} is
+   * one.
+   */
   private boolean isReady(HttpClient http) throws IOException, InterruptedException {
     URI object = URI.create("http://%s:%d/buckets/%s/ready".formatted(HOST, port("filer"), BUCKET));
     return status(

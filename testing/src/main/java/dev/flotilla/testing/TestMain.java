@@ -11,7 +11,7 @@ import org.junit.platform.launcher.listeners.TestExecutionSummary;
 
 /**
  * Runs the test classes that the arguments name, for the scripts in {@code .ci}. With {@code
- * -Dflotilla.skips=fail}, a test that gives up for lack of a tool or a right fails the run.
+ * -Dflotilla.skips=fail}, a test that is skipped for lack of a tool or permission fails the run.
  */
 public final class TestMain {
   private static final int STACK_LINES = 40;

@@ -72,7 +72,10 @@ public final class TestReport implements TestExecutionListener {
     return test.getUniqueIdObject().getLastSegment().getType().equals("class");
   }
 
-  /** A test's id begins with the engine and the top-level class. The engine's own has no class. */
+  /**
+   * Returns the top-level class, which follows the engine in a test's ID, or "" for the engine
+   * itself.
+   */
   private static String topLevelClass(TestIdentifier test) {
     var segments = test.getUniqueIdObject().getSegments();
     return segments.size() > 1 ? segments.get(1).getValue() : "";

@@ -50,7 +50,8 @@ public final class Copier {
       target.write(key.withObserver(_ -> countElement()));
       progress.update(++keys, source.fractionRead());
     } catch (AbandonedValueException e) {
-      // The source has reported the key as omitted, or will return it again.
+      // The source could not read the value to its end. It has either reported the key as omitted,
+      // or will return the key again.
     }
   }
 

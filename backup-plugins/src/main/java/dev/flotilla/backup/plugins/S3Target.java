@@ -76,6 +76,7 @@ final class S3Target implements Target {
     }
   }
 
+  /** Uploads an object. Fails with {@code PROTECTED} if the bucket forbids replacing it. */
   @Override
   public void put(String name, byte[] content) throws IOException {
     var _ =

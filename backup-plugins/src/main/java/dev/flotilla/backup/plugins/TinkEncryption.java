@@ -23,6 +23,8 @@ final class TinkEncryption implements Encryption {
   private static final int TAG_BYTES = 16;
 
   private final StreamingAead aead;
+
+  /** The keyed hash that keeps content-addressed object names from revealing their content. */
   private final PrfSet namePrf;
 
   TinkEncryption(StreamingAead aead, PrfSet namePrf) {

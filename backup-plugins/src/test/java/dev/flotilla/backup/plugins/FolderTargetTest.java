@@ -49,7 +49,10 @@ final class FolderTargetTest extends TargetContract {
     assertThat(target().list("g/")).map(Target.ObjectInfo::name).containsExactly("g/a", "g/b");
   }
 
-  /** As the threads of pruning do, and the service's two tasks in the spool. */
+  /**
+   * Such concurrent calls come from the pruning threads, and from the backup service's two tasks
+   * that share the spool.
+   */
   @Test
   void aDeleteThatEmptiesAFolderFailsNoOtherCall() throws IOException {
     Target target = target();

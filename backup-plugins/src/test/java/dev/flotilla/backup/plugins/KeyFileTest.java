@@ -100,7 +100,7 @@ final class KeyFileTest {
         .isEqualTo("rw-------");
   }
 
-  /** The key was rotated after it had written the object. */
+  /** The recorded key file was rotated after the object had been encrypted. */
   @Test
   void theKeysAndObjectsOfEarlierReleasesAreRead() throws IOException {
     Path recorded = Path.of("src/test/resources/encrypted-0.3.0");

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Authorities, proxies and roles. Every server is a mock on loopback. */
+/** Tests S3 access with private CAs, proxies and IAM roles. Every server is a mock on loopback. */
 final class S3RouteTest {
   private static final Path COMPANY = Path.of("src/test/resources/company");
   private static final String AUTHORITY = COMPANY.resolve("authority.pem").toString();
@@ -75,7 +75,7 @@ final class S3RouteTest {
     }
   }
 
-  /** Nothing is resolved or called. */
+  /** These hosts are never resolved or contacted. */
   @ParameterizedTest
   @CsvSource({
     "s3.corp.test, *, true",

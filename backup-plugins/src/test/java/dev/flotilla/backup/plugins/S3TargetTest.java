@@ -30,7 +30,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import software.amazon.awssdk.core.exception.RetryableException;
 
-/** The answers in which real services differ, from a mock on loopback. Pauses take no time. */
+/**
+ * Tests the responses that vary between S3-compatible services, using a mock on loopback. Retry
+ * delays are simulated.
+ */
 final class S3TargetTest {
   private static final byte[] CONTENT = {1, 2, 3};
 
@@ -117,7 +120,7 @@ final class S3TargetTest {
     assertThat(s3.objects).isEmpty();
   }
 
-  /** The codes that Amazon's own SDK repeats, whatever their status. */
+  /** The AWS SDK retries these error codes regardless of the HTTP status. */
   @ParameterizedTest
   @ValueSource(
       strings = {

@@ -12,7 +12,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.junit.jupiter.api.Test;
 
-/** What every target does. */
+/** Contract tests for every backup {@code Target} implementation. */
 abstract class TargetContract {
   /** An empty target. */
   abstract Target target() throws IOException;

@@ -191,6 +191,7 @@ public final class Archive {
       String path = directory + "/" + file.getName();
       disk.open(path, Disk.OpenMode.CREATE_NEW).close();
       long offset = 0;
+      // A file is stored in consecutive chunks ("parts"), each of which is one object.
       for (ObjectReference object : file.getPartsList()) {
         chunks.add(new FileChunk(path, offset, object));
         offset += object.getSize();

@@ -16,10 +16,12 @@ import java.util.function.ToLongFunction;
 
 /**
  * Converts between the labels and the {@linkplain CutTime wall-clock times} of the cuts in one
- * generation (timeline of the cluster). A cut is a consistent set of log positions, one per group.
- * Its label ({@code getMillis}) is its timestamp by the metadata group's clock, which can be ahead
- * of real time. Labels appear in object names, whereas times are stored inside the log segments,
- * which form chains (gap-free runs of log). This class reads as few segments as it can.
+ * generation, which is a cluster's history between two restores. A cut is a consistent set of log
+ * positions, one per group. Its label, {@code getMillis}, is its timestamp by the metadata group's
+ * clock, which can be ahead of real time.
+ *
+ * <p>Labels appear in object names, whereas times are stored inside the log segments, so this class
+ * reads as few segments as it can. A chain is a gap-free run of segments.
  */
 public final class CutTimes {
   private final ObjectStore store;

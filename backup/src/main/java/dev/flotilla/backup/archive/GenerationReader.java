@@ -112,7 +112,10 @@ final class GenerationReader {
     problems.add(e);
   }
 
-  /** Validates a manifest's file and object names, to prevent path traversal. */
+  /**
+   * Validates a manifest's file and object names, to prevent path traversal. A file's parts are the
+   * objects whose concatenation is the file.
+   */
   private static BackupManifest validate(String object, BackupManifest manifest)
       throws ArchiveException {
     for (GroupBackup group : manifest.getGroupsList()) {

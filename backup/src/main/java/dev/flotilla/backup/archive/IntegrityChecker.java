@@ -15,8 +15,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Verifies the backups of one generation (timeline of the cluster) by reading their objects, and
- * accumulates the damage found. No object is read twice.
+ * Verifies the backups of one generation by reading their objects from the backup storage ({@link
+ * Archive}), and accumulates the damage found. A generation is the cluster's history between two
+ * restores. No object is read twice.
  */
 public final class IntegrityChecker {
   private interface Read {

@@ -50,6 +50,8 @@ final class LogCursor {
     if (entries.isEmpty()) {
       return Optional.empty();
     }
+    // The archive may have a hash of the state machine's contents, which is valid only after the
+    // last of these entries.
     boolean hashed = log.hasStateHash() && log.getEntriesList().getLast().getIndex() == index;
     return Optional.of(
         new ArchivedEntries(

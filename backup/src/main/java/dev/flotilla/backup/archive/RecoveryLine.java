@@ -69,7 +69,8 @@ final class RecoveryLine {
   }
 
   /**
-   * Adds the next entries of a sharded group. The caller supplies all entries between the two cuts.
+   * Adds the next entries of a group that stores keys by slot. The caller supplies all entries
+   * between the two cuts.
    */
   void add(ArchivedEntries next) throws ArchiveException {
     for (CommittedEntry entry : next.entries()) {

@@ -95,6 +95,7 @@ public record RestorePoint(
     return groups().stream().mapToLong(RestorePoint::checkpointBytes).sum();
   }
 
+  /** Returns the size of a group's checkpoint, each file of which is stored in chunks ("parts"). */
   public static long checkpointBytes(GroupBackup group) {
     return group.getFilesList().stream()
         .map(ArchivedFile::getPartsList)
@@ -105,6 +106,8 @@ public record RestorePoint(
 
   /**
    * Returns the total progress that {@link Archive#readLog} reports when one call reads all groups.
+   * The total covers the segments, and each group's log from its checkpoint to the end of the
+   * backup.
    */
   public long logBytes() {
     return segments.stream().mapToLong(StoredSegment::size).sum()

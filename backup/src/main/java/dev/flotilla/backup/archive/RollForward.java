@@ -13,10 +13,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Extends a cut (a consistent set of log positions, one per group) with the sharded groups' writes
- * up to a given time. When an operator undoes a bulk deletion from a backup, this recovers the keys
- * written in the last seconds before it. The MVCC groups, which serve etcd's API and are not
- * sharded, stay at the cut.
+ * Extends a cut (a consistent set of log positions, one per group) with the writes up to a given
+ * time. When an operator undoes a bulk deletion from a backup, this recovers the keys written in
+ * the last seconds before it. Only the sharded groups, which store keys by slot, advance. The MVCC
+ * groups, which serve etcd's API, stay at the cut.
+ *
+ * <p>A {@link RestorePoint} is a backup plus the log segments that lead from it to a cut. Its flag
+ * says whether the cut's positions were taken at one instant.
  */
 final class RollForward {
   private RollForward() {}

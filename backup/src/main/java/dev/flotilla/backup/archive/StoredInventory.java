@@ -103,7 +103,7 @@ public record StoredInventory(
   }
 
   /**
-   * Raises a chain's last sequence number to at least {@code sequence}, adding the chain if
+   * Raises the number of a chain's last segment to at least {@code sequence}, adding the chain if
    * necessary.
    */
   public static void extend(Inventory.Builder inventory, String chain, long sequence) {

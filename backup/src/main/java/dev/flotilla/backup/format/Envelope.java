@@ -17,8 +17,9 @@ final class Envelope {
   static final int VERSION = 1;
 
   /**
-   * The version of the marker object, which signals that the inventory (backup catalog) is stored
-   * as numbered objects. Release 0.3 cannot read those, and rejects this version.
+   * The version of a marker object, whose purpose is to make release 0.3 reject the storage. That
+   * release expects the inventory (backup catalog) in one object that is overwritten. The marker
+   * takes that object's place if each version of the inventory is stored separately.
    */
   static final int MARKER_VERSION = 2;
 

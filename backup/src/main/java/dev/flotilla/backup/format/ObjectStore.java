@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Adds checksums, format versions, optional encryption and retries to a {@link Target} (backup
- * storage location).
+ * storage location). An {@link Envelope} frames each object's content with its version and
+ * checksum.
  */
 public final class ObjectStore {
   /**

@@ -11,10 +11,12 @@ import java.util.regex.Pattern;
  * The parsed object name of an archived log segment. A segment holds log entries of all groups, and
  * cuts (consistent sets of log positions, to which the cluster can be restored).
  *
- * @param generation the cluster timeline that the segment belongs to
+ * @param generation the history of the cluster that the segment belongs to; each restore starts a
+ *     new one
  * @param chain the gap-free run of segments that the segment belongs to
  * @param first the first sequence number that the segment covers in its chain
- * @param last the last such number, which differs from {@code first} only in a merged segment
+ * @param last the last such number, which differs from {@code first} only if several segments were
+ *     merged into this one
  * @param firstCutMillis the timestamp of the segment's first cut, or 0 if it has none
  */
 public record SegmentName(

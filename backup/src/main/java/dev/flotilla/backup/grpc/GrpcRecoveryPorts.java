@@ -126,12 +126,14 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     return call(address, CALL_TIMEOUT, node -> node.inspect(InspectRequest.getDefaultInstance()));
   }
 
+  /** Returns the slots that a group owns, and the progress of its last slot migrations. */
   @Override
   public SlotReport readSlots(String address, int group) throws IOException {
     ReadSlotsRequest request = ReadSlotsRequest.newBuilder().setGroup(group).build();
     return call(address, CALL_TIMEOUT, node -> node.readSlots(request));
   }
 
+  /** Has a node copy its replica's state and, unless {@code stateOnly}, the log after it. */
   @Override
   public ReplicaCopy copyReplica(String address, int group, boolean stateOnly) throws IOException {
     CopyReplicaRequest request =
@@ -150,6 +152,10 @@ public final class GrpcRecoveryPorts implements RecoveryPorts, AutoCloseable {
     call(address, responseTimeout, node -> node.dropCopy(request));
   }
 
+  /**
+   * Has a node delete its replica and keep a permanent copy. The node refuses if its log no longer
+   * ends where that of the earlier copy {@code expected} does.
+   */
   @Override
   public ReplicaCopy stopReplica(String address, ReplicaCopy expected) throws IOException {
     return call(address, COPY_TIMEOUT, node -> node.stopReplica(expected));

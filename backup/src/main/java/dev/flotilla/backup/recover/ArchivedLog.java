@@ -39,7 +39,11 @@ import java.util.function.Function;
 public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitGeneration) {
   private static final String DOWNLOAD_DIRECTORY = "download";
 
-  /** Rejects an archive of another cluster, or of another generation of this cluster. */
+  /**
+   * Rejects an archive of another cluster, or of another generation of this cluster.
+   *
+   * @param workspace the scratch space into which the archived metadata group is loaded
+   */
   void requireSameCluster(String cluster, ClusterState state, Workspace workspace)
       throws IOException {
     String location = archive.store().location();
@@ -124,8 +128,8 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
     if (isExplicitGeneration) {
       return;
     }
-    // List the archive first, so that the record covers everything that a running backup service
-    // has written to that listing.
+    // List the archive before reading the recorded progress. Otherwise a restore point that a
+    // running backup service adds in between would make the archive appear ahead.
     Generation generation = archive.generation(end.generation());
     BackupRecord record = ports.readBackupRecord();
     // The record is keyed by the name of each archive's lease (its write lock), which the archive's
@@ -191,7 +195,10 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
       return LogPosition.newBuilder().setTerm(last.getTerm()).setIndex(last.getIndex()).build();
     }
 
-    /** Returns 0, because this method concerns uncommitted entries, and an archive has none. */
+    /**
+     * Returns 0, because callers ask only for the terms of uncommitted entries, and an archive has
+     * none.
+     */
     @Override
     public long termAt(long index) {
       return 0;

@@ -45,7 +45,8 @@ record ClusterSurvey(
 
   /**
    * Queries all nodes. Refuses the recovery if a node declared lost responds, or if the feature
-   * level (the cluster-wide format version) is too low.
+   * level (the cluster-wide format version) is that of release 0.1, at which nodes cannot be
+   * removed.
    *
    * @param ports the remote calls to the nodes
    */

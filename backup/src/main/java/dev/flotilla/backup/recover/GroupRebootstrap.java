@@ -35,6 +35,7 @@ import java.util.TreeMap;
  *
  * @param ports the remote calls and the clock
  * @param survey the state of the surviving nodes
+ * @param workspace the local scratch space in which the seed is built
  */
 record GroupRebootstrap(
     RecoveryPorts ports,

@@ -41,6 +41,8 @@ public record GroupRecovery(
    *     the request accepts
    */
   public RecoveryPlan plan(RecoveryRequest request) throws IOException {
+    // The survey holds what the surviving nodes report, and the nodes that the operator has
+    // declared lost.
     ClusterSurvey survey = ClusterSurvey.collect(ports, request.lost());
     boolean isMeta = request.group().equals(GroupView.META);
     if (!isMeta) {
@@ -297,7 +299,8 @@ public record GroupRecovery(
     public List<String> execute() throws IOException {
       GroupRebootstrap steps =
           new GroupRebootstrap(ports, survey, group, initialVoters, workspace, progress);
-      // The origin is the position at which the group's new log begins.
+      // The origin is the position at which the group's new log begins. The operator may give a
+      // lower bound for its index.
       AppliedPosition origin = steps.origin(state, logs, stateMillis, request.minStartIndex());
       String source = logs.isEmpty() ? "nothing" : logs.getFirst().description();
       List<String> kept = steps.run(state, origin, source, survivingLogs.replicas(group.getId()));

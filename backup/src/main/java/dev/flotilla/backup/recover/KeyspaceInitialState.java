@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * Builds the state from which a keyspace (an MVCC group that serves etcd's API) restarts after a
  * recovery from quorum loss. Not used for the metadata group.
  *
- * @param replayed the replay of the group's newest log, or null if no log survives
+ * @param replayed the state that results from replaying the group's newest log, or null if no log
+ *     survives
  */
 record KeyspaceInitialState(@Nullable Replay replayed) implements InitialState {
 
@@ -42,7 +43,8 @@ record KeyspaceInitialState(@Nullable Replay replayed) implements InitialState {
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
     KvEngine engine = replayed == null ? empty : replayed.engine();
-    // Restart the log position and the revision at origin, and compact all earlier history.
+    // The origin is the position at which the new log begins. Restart the log position and the
+    // revision there, and compact all earlier history.
     MvccRestore.rebase(engine, origin);
     return engine;
   }

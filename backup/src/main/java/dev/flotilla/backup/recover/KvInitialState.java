@@ -21,9 +21,9 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds the state from which a sharded group restarts after a recovery from quorum loss. The state
- * has the slots that the metadata group assigns to the group, because the surviving log may have
- * missed a move (slot migration). Slots that the log lacks are copied from the source of a
+ * Builds the state from which a group that owns slots restarts after a recovery from quorum loss.
+ * The state has the slots that the metadata group assigns to the group, because the surviving log
+ * may have missed a move (slot migration). Slots that the log lacks are copied from the source of a
  * committed move, which deletes them only after the destination has served them.
  *
  * <p>All two-phase commit records are kept: locks, decisions, and the fences that reject late
@@ -64,7 +64,8 @@ final class KvInitialState implements InitialState {
   /**
    * Finds a copy of each of the group's slots.
    *
-   * @param replayed the replay of the group's newest log, or null if no log survives
+   * @param replayed the state that results from applying the group's newest log, or null if no log
+   *     survives
    * @throws RecoveryRefused if slots are lost, and the operator has not accepted that
    */
   static KvInitialState of(

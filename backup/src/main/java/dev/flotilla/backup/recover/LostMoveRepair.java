@@ -62,11 +62,12 @@ final class LostMoveRepair implements RecoveryPlan {
   }
 
   /**
-   * Compares the metadata with the groups. Returns empty if a group has no leader, or a move
-   * progressed during the comparison.
+   * Compares the metadata with the sharded groups (those that can own slots). Returns empty if a
+   * group has no leader, or a move progressed during the comparison.
    */
   private static Optional<Comparison> compare(RecoveryPorts ports) throws IOException {
     ClusterState state = ports.readMeta();
+    // Collect the nodes' statuses, without declaring any node permanently lost.
     ClusterSurvey survey = ClusterSurvey.collect(ports, List.of());
     List<ReportedSlots> ownerships = new ArrayList<>();
     for (GroupSpec group : MetaInitialState.shardedGroups(state)) {

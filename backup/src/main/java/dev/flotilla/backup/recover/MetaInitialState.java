@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  * Builds the state from which the metadata group ({@code meta}) restarts after a recovery from
  * quorum loss. The state is that of the newest surviving log, with the newest layout (nodes, groups
  * and slot table) found in that log or on any node. The slot table is corrected from the slots and
- * moves (slot migrations) that the sharded groups report, and gets a higher epoch (version).
+ * moves (slot migrations) that the slot-owning groups report, and gets a higher epoch (version).
  */
 final class MetaInitialState implements InitialState {
   private static final ByteString LAYOUT_PREFIX = ByteString.copyFromUtf8(StateKeys.PREFIX);
@@ -93,7 +93,10 @@ final class MetaInitialState implements InitialState {
         survey, meta, replayed, collectOwnerships(ports, survey, survivingLogs));
   }
 
-  /** Returns the groups that can own slots. */
+  /**
+   * Returns the groups that can own slots, as opposed to the metadata group and the groups that
+   * serve etcd's API.
+   */
   static List<GroupSpec> shardedGroups(ClusterState state) {
     return state.groupSpecs().values().stream()
         .filter(spec -> spec.getKind() == GroupKind.GROUP_KIND_KV)

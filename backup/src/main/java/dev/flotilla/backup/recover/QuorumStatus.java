@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Describes whether a Raft group can still elect a leader, according to its newest known
- * membership.
+ * membership. The {@link ClusterSurvey} holds the surviving nodes' status, and the nodes that the
+ * operator has declared lost.
  *
  * @param voters the voters, including both configurations during joint consensus
  * @param finalVoterCount the number of voters once any membership change completes

@@ -31,7 +31,10 @@ final class SurvivingLogs implements AutoCloseable {
 
   private final ClusterSurvey survey;
   private final @Nullable ArchivedLog archive;
+
+  /** The scratch storage for the replayed states. */
   private final Workspace workspace;
+
   private final ProgressMeter progress;
 
   /** The temporary replica copies, by group id and then by node id. */
@@ -133,7 +136,10 @@ final class SurvivingLogs implements AutoCloseable {
     return archived;
   }
 
-  /** Replays a log, after closing any earlier replay of the same group. */
+  /**
+   * Applies a log to a state machine outside any node, after closing any earlier replay of the same
+   * group.
+   */
   Replay replay(GroupSpec group, LogSource log) throws IOException {
     Optional.ofNullable(replays.remove(group.getId())).ifPresent(Replay::close);
     Replay replay = log.replay(group, workspace, progress);

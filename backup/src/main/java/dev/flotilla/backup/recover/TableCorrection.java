@@ -28,9 +28,12 @@ import java.util.stream.Stream;
  * Reconciles the slot table and the move records with the groups' reports, after the metadata group
  * has lost writes. In a move (slot migration) the source freezes the slots (stops writes to them)
  * and the target becomes ready; after the commit, the source releases the slots and the target
- * activates them. A group is <i>serving</i> if it has a leader, and <i>lost</i> if it has no
- * majority. A move is <i>open</i> while a group waits for its next step. Every open move gets a
- * decided record, so that the metadata group's leader finishes it:
+ * activates them. Each group reports its view of its last outgoing and incoming move as a {@code
+ * MoveSide}.
+ *
+ * <p>A group is <i>serving</i> if it has a leader, and <i>lost</i> if it has no majority. A move is
+ * <i>open</i> while a group waits for its next step. Every open move gets a decided record, so that
+ * the metadata group's leader finishes it:
  *
  * <ul>
  *   <li>A decision that a node has seen is kept, because that node may still execute it.

@@ -20,12 +20,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replays one group's checkpoint and log through its state machine, outside a node.
+ * Replays one group's checkpoint and log through its state machine, in scratch space outside a
+ * node.
  *
- * <p>An internal command that this release does not know fails the replay, just as it stops a
- * replica. An unknown client command is only rejected, as every replica rejected it; otherwise any
- * client could make a backup unusable. Comparing state hashes confirms that the replicas did the
- * same.
+ * <p>A command that a node proposed and that this release does not know fails the replay, just as
+ * it stops a replica. An unknown client command is only rejected, as every replica rejected it;
+ * otherwise any client could make a backup unusable. Comparing state hashes confirms that the
+ * replicas did the same.
  */
 public final class Replay implements AutoCloseable {
   /** Limits the changes that one call of the state machine holds in memory. */
@@ -33,7 +34,10 @@ public final class Replay implements AutoCloseable {
 
   private static final int PAGE_ENTRIES = 256;
 
-  /** The slots that migrated to another group, and their records at the time they last left. */
+  /**
+   * The slots that migrated to another group, and a reader of their records as of the time they
+   * last left.
+   */
   public record DepartedSlots(BitSet slots, KvCopy records) {}
 
   private final Workspace workspace;

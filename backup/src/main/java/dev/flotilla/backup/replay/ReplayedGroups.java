@@ -26,6 +26,8 @@ public final class ReplayedGroups implements AutoCloseable {
 
   /**
    * Replays all groups of the point, and verifies every state hash that the archive has recorded.
+   *
+   * @param workspace scratch space for the downloads and the replayed states
    */
   public static ReplayedGroups of(
       Archive archive, RestorePoint point, Workspace workspace, ProgressMeter progress)

@@ -54,6 +54,7 @@ public final class ArchiveSource implements RestoreSource {
    *
    * @param release closes the archive's storage; runs when the source is closed, or if this method
    *     fails
+   * @param goal the point that the operator has requested, such as the newest one
    * @param generation the name of the cluster history to restore (each restore begins a new one),
    *     or null to select it automatically
    */
@@ -142,7 +143,12 @@ public final class ArchiveSource implements RestoreSource {
     return Rebuild.of(replay(workspace, progress), initialState, options, workspace, progress);
   }
 
-  /** Replays the groups up to the restore point. Closing the source closes the replays. */
+  /**
+   * Rebuilds each group's state at the restore point from its checkpoint and log. Closing the
+   * source closes the replays.
+   *
+   * @param workspace the scratch space for the states
+   */
   public List<Replay> replay(Workspace workspace, ProgressMeter progress) throws IOException {
     replayed =
         fallback.read(

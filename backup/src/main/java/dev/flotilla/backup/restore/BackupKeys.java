@@ -38,7 +38,9 @@ public final class BackupKeys implements AutoCloseable {
   /**
    * Prepares the groups for reading.
    *
-   * @param replayed the groups, which are modified, and must stay open while their keys are read
+   * @param replayed each group's state after replaying its log. The states are modified, and must
+   *     stay open while their keys are read
+   * @param workspace provides the scratch engine
    */
   public BackupKeys(List<Replay> replayed, Workspace workspace, ProgressMeter progress)
       throws IOException {

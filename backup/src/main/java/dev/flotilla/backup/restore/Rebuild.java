@@ -34,11 +34,11 @@ import java.util.function.Consumer;
 
 /**
  * Builds the initial states of a new cluster from the replayed groups of a backup. A {@link Replay}
- * is one old group with its log applied up to the restore point, and a {@code KvCopy} reads a
- * sharded group's stored state. Slots are redistributed to their owners in the new cluster.
- * Keyspaces (the MVCC groups that serve etcd's API) are restored whole and matched by name; a
- * keyspace that the backup lacks starts empty, and the metadata group ({@code meta}) is rebuilt.
- * Committed transactions are completed, and all others are dropped.
+ * is one old group with its log applied up to the restore point, and a {@code KvCopy} reads the
+ * stored state of a sharded ({@code Kv}) group, one that owns slots. Slots are redistributed to
+ * their owners in the new cluster. Keyspaces (the MVCC groups that serve etcd's API) are restored
+ * whole and matched by name; a keyspace that the backup lacks starts empty, and the metadata group
+ * ({@code meta}) is rebuilt. Committed transactions are completed, and all others are dropped.
  */
 public final class Rebuild {
   private static final long MICROS_PER_MILLI = 1_000;

@@ -48,7 +48,12 @@ public interface RestoreSource extends AutoCloseable {
   /** Reads and verifies everything that {@link #rebuild} would read, without using disk space. */
   void verify() throws IOException;
 
-  /** Builds the new cluster's groups. The source must stay open while they are used. */
+  /**
+   * Builds the new cluster's groups. The source must stay open while they are used.
+   *
+   * @param initialState the nodes and groups that the new cluster's configuration defines
+   * @param workspace the scratch space in which the groups' states are built
+   */
   RestoredCluster rebuild(
       ClusterState initialState,
       Rebuild.Options options,

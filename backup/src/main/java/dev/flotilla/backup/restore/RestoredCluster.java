@@ -52,7 +52,9 @@ public record RestoredCluster(
     for (Group group : groups) {
       if (Rebuild.isKv(group.layout())) {
         KvCopy copy = new KvCopy(group.engine());
-        // A group's data is within the group's own limits, so most restores can skip this scan.
+        // KvCopy reads the stored state of a group that owns slots (isKv), as opposed to an
+        // etcd-style group. That data is within the group's own limits, so most restores can skip
+        // this scan.
         if (copy.settings().maxKeyBytes() > limits.key()
             || copy.settings().maxValueBytes() > limits.value()) {
           largest = largest.max(copy.largest());

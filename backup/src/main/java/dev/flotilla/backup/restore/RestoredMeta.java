@@ -45,6 +45,7 @@ final class RestoredMeta {
       // exceed the old cluster's.
       restored.getMembersBuilder().setTerm(origin.term()).setIndex(origin.index());
       changed.put(StateKeys.GROUPS + group.getId(), restored.build());
+      // Only KV groups own slots. The others are etcd-style stores.
       if (Rebuild.isKv(group)) {
         table.addGroupEpochs(
             GroupEpoch.newBuilder().setGroup(group.getId()).setEpoch(origin.index()));

@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * slot's revision migrates with the slot, so the copy with the highest revision is the newest. If
  * all logs end at the same instant, that copy is the owner's or is equal to it. Besides a group's
  * final state, the slots that departed (migrated away) during its replay count as copies.
+ *
+ * <p>A {@code Kv} group is one that owns slots, as opposed to an etcd-style ({@code Mvcc}) group,
+ * and a {@link KvCopy} reads its stored state.
  */
 final class SlotSources {
   private final Map<Replay, KvCopy> groups = new LinkedHashMap<>();
@@ -75,8 +78,8 @@ final class SlotSources {
   }
 
   /**
-   * Returns the highest log index, revision or epoch (slot table version) in the backup's sharded
-   * groups.
+   * Returns the highest log index, revision or epoch (slot table version) in the backup's
+   * slot-owning groups.
    */
   long highestCounter() {
     long highest = groups.values().stream().mapToLong(KvCopy::highestCounter).max().orElse(0);

@@ -84,6 +84,10 @@ public final class SnapshotSource implements RestoreSource {
     }
   }
 
+  /**
+   * Builds the initial states of a new cluster from the snapshot, with the workspace as scratch
+   * storage.
+   */
   @Override
   public RestoredCluster rebuild(
       ClusterState initialState,

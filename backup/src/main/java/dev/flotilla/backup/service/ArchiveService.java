@@ -63,6 +63,7 @@ public final class ArchiveService {
       ProgressMeter progress,
       Consumer<String> log)
       throws IOException {
+    // The target is empty, although its previous writer reported a backup to the cluster.
     if (session.wasEmptied()) {
       throw ArchiveException.refused(
           session.archive().store().canonicalLocation()

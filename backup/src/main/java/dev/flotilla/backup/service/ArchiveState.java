@@ -15,7 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state that the backup service's tasks share, and from which its progress reports to the
  * cluster are built. The log is archived in chains (gap-free runs of segments). A chain that has a
- * backup is restorable up to its last uploaded cut (consistent set of log positions). Thread-safe.
+ * backup is restorable up to its last uploaded cut (consistent set of log positions). A {@link
+ * ChainEnd} is how far a chain has been collected in each group. Thread-safe.
  */
 final class ArchiveState {
   private String backupChain = "";
@@ -149,7 +150,7 @@ final class ArchiveState {
   }
 
   /**
-   * Builds a progress report.
+   * Builds a progress report, whose flag {@code continuous} says that the log is being archived.
    *
    * @param collected how far the log has been fetched from the nodes
    * @param spooledBytes the bytes on the local disk that await upload

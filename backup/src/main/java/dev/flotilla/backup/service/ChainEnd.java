@@ -14,6 +14,7 @@ import java.util.zip.CRC32C;
  * The point up to which the backup service has collected a chain (a gap-free run of archived log
  * segments).
  *
+ * @param nextSequence the sequence number of the chain's next segment
  * @param positions the last collected entry of each group
  * @param lastCutMillis the timestamp of the chain's newest cut (consistent set of log positions)
  * @param gapReason why the previous chain ended, or empty if unknown

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The backup service's decision at startup whether to continue the newest chain (gap-free run of
  * archived log segments) of an earlier run. Segments contain cuts (consistent restore points),
- * whose timestamps are called labels.
+ * whose timestamps are called labels. A chain's segments have consecutive sequence numbers. A
+ * merged segment covers several, up to {@link SegmentName#last}.
  *
  * @param end the end of that chain, in the spool (the local queue of segments awaiting upload) or
  *     in backup storage, or null if a new chain must begin

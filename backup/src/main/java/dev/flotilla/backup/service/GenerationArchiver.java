@@ -33,7 +33,8 @@ import org.jspecify.annotations.Nullable;
  * (timeline of the cluster). Log entries and cuts (consistent sets of log positions) are collected
  * into a local spool, uploaded to the target (backup storage location), and recorded in the
  * target's inventory (catalog). The segments form chains: gap-free runs of log, each of which needs
- * a backup to be restorable.
+ * a backup to be restorable. A {@link ChainEnd} is the point up to which a chain has been
+ * collected.
  */
 final class GenerationArchiver {
   private static final Duration IDLE_DELAY = Duration.ofMillis(100);
@@ -76,9 +77,11 @@ final class GenerationArchiver {
    * Creates the archiver and reads the target, which must be reachable.
    *
    * @param session the connection to the cluster (the source), and write access to the target
+   * @param logReads reads several groups' logs concurrently
    * @param divergenceReason the evidence that the nodes' data directories were rolled back to an
    *     older copy, or empty if there is none
    * @param gaps the number of log gaps that the service has seen so far
+   * @param serviceTasks supplies the service's tasks, whose persistent failures are reported
    */
   GenerationArchiver(
       WriterSession session,

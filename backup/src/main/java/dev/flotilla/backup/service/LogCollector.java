@@ -72,6 +72,7 @@ final class LogCollector {
    * Creates a collector.
    *
    * @param session the connection to the cluster, and the generation (timeline) being archived
+   * @param reads reads several groups' logs concurrently, and delivers the results in order
    * @param resumed the point at which an earlier run stopped, or null if its chain cannot be
    *     continued
    * @param newestChain the greatest chain name, or empty if there is no chain
@@ -423,6 +424,7 @@ final class LogCollector {
     if (entry.getKind() != EntryKind.ENTRY_KIND_COMMAND) {
       return;
     }
+    // An entry's frame holds either a batch of client commands or one internal command.
     byte[] frame = entry.getPayload().toByteArray();
     if (CommandFrame.isFromClients(frame)) {
       for (byte[] command : CommandFrame.decode(frame)) {

@@ -11,7 +11,7 @@ import java.time.Duration;
  * ({@code clusterMillis}) and is extended so that a clock jump does not expire backups. On a single
  * machine the cluster and the service share a clock, and a forward jump looks like a gap in the
  * restorable times. A gap therefore counts as at most a tenth of the period. The times are those of
- * one {@link Generation} (the stored backups and logs of one timeline of the cluster).
+ * one {@link Generation}: the backups and logs stored between two restores of the cluster.
  */
 final class ServiceRetentionPeriod implements Pruner.RetentionPeriod {
   private static final int GAPS_PER_PERIOD = 10;

@@ -35,7 +35,8 @@ final class Spool {
    * segments) in backup storage, and deletes the others. A writer on another machine may since have
    * uploaded different segments with the same sequence numbers.
    *
-   * @param generation the stored contents of the cluster's current timeline
+   * @param generation what backup storage holds of the cluster's history since its last restore or
+   *     rollback
    */
   synchronized void load(Generation generation) throws ArchiveException {
     Set<String> uploaded = new HashSet<>();

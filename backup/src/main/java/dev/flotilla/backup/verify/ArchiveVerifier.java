@@ -178,6 +178,8 @@ public final class ArchiveVerifier {
     }
     while (true) {
       try {
+        // Use the point at the end of these segments. If it is unreadable, retry without the last
+        // one.
         return archive.endOf(generation, backup, log);
       } catch (ArchiveException e) {
         recordOrThrow(e, !log.isEmpty());

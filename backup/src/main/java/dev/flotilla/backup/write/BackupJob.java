@@ -30,10 +30,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Takes one backup into the current generation (timeline of the cluster). A backup consists of a
- * checkpoint of each group, a later cut (a consistent set of log positions, one per group, whose
- * timestamp is called its label), the log between the two, and a manifest. The nodes must retain
- * that log until it is copied, so it is copied first; copying the checkpoints may then take hours.
+ * Takes one backup into the current generation, which is the cluster's history since its last
+ * restore. A backup consists of a checkpoint of each group, a later cut, the log between the two,
+ * and a manifest. A cut is a consistent set of log positions, one per group, and its timestamp is
+ * called its label. The nodes must retain that log until it is copied, so it is copied first;
+ * copying the checkpoints may then take hours.
  */
 public final class BackupJob {
   /**
@@ -77,7 +78,12 @@ public final class BackupJob {
    */
   public record Result(BackupManifest manifest, long bytes, long sentBytes) {}
 
+  /**
+   * The exclusive write access to the backup storage (the archive), and the connection to the
+   * cluster (the source).
+   */
   private final WriterSession session;
+
   private final LogArchive logArchive;
   private final ProgressMeter progress;
   private final boolean verifyReusedObjects;

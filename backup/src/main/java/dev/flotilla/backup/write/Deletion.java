@@ -28,11 +28,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 final class Deletion {
   /**
    * The number of consecutive rejections after which the rest of a directory is skipped, because a
-   * bucket may have millions of locked objects.
+   * bucket may protect millions of objects with S3 Object Lock.
    */
   private static final int MAX_REFUSALS = 20;
 
+  /** The exclusive write access to the backup storage, which is called the target or archive. */
   private final WriterSession session;
+
   private final Generation generation;
   private final ProgressMeter progress;
   private final List<Target.ObjectInfo> deleted = new ArrayList<>();

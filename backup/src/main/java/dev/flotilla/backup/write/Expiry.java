@@ -20,7 +20,10 @@ import java.util.TreeSet;
  */
 final class Expiry {
   private final Generation generation;
+
+  /** Computes the backups' ages in milliseconds. */
   private final RetentionClock ages;
+
   private final long retentionMillis;
   private final IntegrityChecker integrity;
   private final Set<String> verified = new HashSet<>();
@@ -61,6 +64,7 @@ final class Expiry {
   private void evaluate(String id) throws IOException {
     Optional<BackupManifest> old =
         generation.backups().stream().filter(backup -> backup.getId().equals(id)).findFirst();
+    // The ranges are the periods that the backup can restore.
     long logEndMillis =
         old.map(backup -> generation.ranges(backup).getLast().toMillis()).orElse(0L);
     boolean overlapsRetention = old.isPresent() && overlapsRetention(old.get(), logEndMillis);

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
  * format.
  *
  * <p>A lease in the cluster's metadata admits one writer at a time, but cannot exclude a writer
- * that belongs to a clone of the cluster. The inventory therefore records its writer's token and
- * start time as well as the lease's name; the writer that started later wins. Thread-safe.
+ * that belongs to a clone of the cluster. The inventory therefore records its writer's token (an
+ * id) and start time as well as the lease's name; the writer that started later wins. Thread-safe.
  */
 final class InventoryWriter {
   /**
@@ -158,6 +158,10 @@ final class InventoryWriter {
     deleteOlder();
   }
 
+  /**
+   * Overwrites the unnumbered inventory. Storage that forbids overwrites or deletions fails with
+   * {@code PROTECTED}.
+   */
   private void replace(Inventory next) throws IOException {
     try {
       var _ = store.put(ObjectNames.inventory(generation), next.toByteArray(), leaseCheck);

@@ -25,7 +25,9 @@ import org.jspecify.annotations.Nullable;
  * (timeline of the cluster) already has in backup storage. Thread-safe.
  */
 final class ObjectUpload {
+  /** The exclusive write access to backup storage. */
   private final WriterSession session;
+
   private final ObjectStore store;
   private final String prefix;
   private final boolean verifyReusedObjects;
@@ -152,9 +154,9 @@ final class ObjectUpload {
 
   private boolean tryPut(ObjectReference reference, byte[] content) throws IOException {
     Target.ObjectInfo existingObject = existing.get(reference.getName());
-    // Avoid the name of an object that is temporarily restored from cold storage. A rejected put
-    // would find matching content and count as a success, but the object would become unreadable
-    // again.
+    // Avoid the name of an object that is temporarily restored from cold storage. If the storage
+    // refuses an overwrite, the put counts as a success as long as the stored content matches. But
+    // this object would later return to cold storage and become unreadable.
     if (existingObject != null && (writeOnce || existingObject.thawed())) {
       return false;
     }

@@ -15,8 +15,8 @@ import java.util.SortedSet;
  *     any object
  * @param keptAsFallback the ids of old backups that are kept because no later backup is intact
  * @param damage the unreadable objects that pruning found, by name
- * @param failures the deletions that the storage rejected, and the unreadable segments of the
- *     archived log that were to replace smaller ones
+ * @param failures the deletions that the storage rejected, and the errors from reading back
+ *     archived log segments that were merged from smaller ones
  */
 public record PruneResult(
     SortedSet<String> backups,

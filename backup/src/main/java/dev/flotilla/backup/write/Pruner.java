@@ -35,7 +35,9 @@ public final class Pruner {
     long millis(Generation generation, long clusterMillis);
   }
 
+  /** The exclusive write access to the target, whose holder is called the writer. */
   private final WriterSession session;
+
   private final ProgressMeter progress;
   private final boolean dryRun;
 
@@ -133,8 +135,8 @@ public final class Pruner {
   }
 
   /**
-   * Reads the generation, and fails if the listing omits an existing manifest, whose objects would
-   * appear unreferenced.
+   * Reads the generation, and fails if the storage's object listing omits an existing manifest (a
+   * backup's list of objects), whose objects would appear unreferenced.
    */
   private Generation read() throws ArchiveException {
     Generation generation = session.read();

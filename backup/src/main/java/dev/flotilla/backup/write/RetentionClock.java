@@ -38,7 +38,10 @@ final class RetentionClock {
   private final long clusterNowMillis;
   private final long localNowMillis;
 
-  /** Creates an instance. Both clocks must have been read after the generation was listed. */
+  /**
+   * Creates an instance. Both clocks must have been read after the generation's backups were
+   * listed, so that no backup is newer than the readings.
+   */
   RetentionClock(Generation generation, long clusterNowMillis, long localNowMillis) {
     this.clusterNowMillis = clusterNowMillis;
     this.localNowMillis = localNowMillis;

@@ -56,6 +56,7 @@ record RetentionPlan(
     Map<String, Long> firstNeeded = new HashMap<>();
     for (BackupManifest backup : kept) {
       ManifestObjects.objects(backup).forEach(object -> needed.add(object.getName()));
+      // The log after a backup continues in its chain, at the segment with this sequence number.
       firstNeeded.merge(backup.getChain(), backup.getNextSequence(), Math::min);
     }
     firstNeeded.putIfAbsent(liveChain, 1L);
@@ -63,6 +64,7 @@ record RetentionPlan(
     SortedSet<String> chains = new TreeSet<>(generation.chains().keySet());
     generation.inventory().getChainsList().forEach(extent -> chains.add(extent.getChain()));
     chains.removeAll(firstNeeded.keySet());
+    // Segments that have been merged into a larger one are redundant.
     Set<SegmentName> replaced = new HashSet<>();
     generation
         .chains()

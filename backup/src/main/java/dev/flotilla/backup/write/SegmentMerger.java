@@ -19,6 +19,7 @@ import java.util.Optional;
  * to read them.
  */
 public final class SegmentMerger {
+  /** The exclusive write access to backup storage. */
   private final WriterSession session;
 
   public SegmentMerger(WriterSession session) {
@@ -63,7 +64,8 @@ public final class SegmentMerger {
         bytes = 0;
         lastCut = 0;
       }
-      // Only a segment that has not been merged yet covers a single sequence number.
+      // A name has the first and last sequence number that the segment covers in its chain. They
+      // are equal unless the segment has already been merged.
       if (name.first() == name.last()) {
         run.add(name);
         bytes += segment.size();

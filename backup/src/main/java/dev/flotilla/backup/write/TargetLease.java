@@ -23,8 +23,8 @@ import java.util.function.Predicate;
  * The lease that admits one writer at a time to a target (backup storage location). The lease is
  * stored in the cluster's metadata group. A path or URL cannot identify the lease, because one
  * target has many spellings, and two targets may have the same one. So the lease's name is kept in
- * the target's inventory (catalog). A copy of the target has the same name there, but lacks the
- * restore points reported under the lease since, and then gets a separate lease.
+ * the target's inventory (catalog). A copy of the target inherits that name. Once restore points
+ * that the copy lacks have been reported under the lease, the copy gets a separate lease.
  *
  * <p>The metadata group's backup record holds each lease, and the times of the newest backup and
  * restore point that its holders have reported. A label is the timestamp of a restore point.

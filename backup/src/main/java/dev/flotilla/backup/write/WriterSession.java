@@ -33,10 +33,13 @@ import java.util.concurrent.locks.ReentrantReadWriteLock;
 import java.util.function.Predicate;
 
 /**
- * Exclusive write access, under a lease, to one generation (timeline of the cluster) in a target
- * (backup storage location). The session also maintains the generation's inventory: the catalog of
- * its backups and chains (gap-free runs of log segments). Restore points are cuts (consistent sets
- * of log positions), whose timestamps are called labels. Thread-safe.
+ * Exclusive write access, under a lease, to one generation in a target (backup storage location). A
+ * generation is a branch of the cluster's history; a restore or rollback begins a new one.
+ * Thread-safe.
+ *
+ * <p>The session also maintains the generation's inventory, the catalog of its backups and chains.
+ * A chain is a gap-free run of log segments. A cut is a restore point with one log position per
+ * group, and its timestamp is called its label.
  */
 public final class WriterSession implements AutoCloseable {
   /** The lease's TTL, which is how long a killed writer blocks the next one. */

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code --to} with the true time, when the cluster's time is ahead. */
+/** Tests restoring to a real time with {@code --to} when the cluster's clock is ahead. */
 final class CutTimesTest {
   private final ArchiveRig rig = new ArchiveRig();
 
@@ -86,7 +86,8 @@ final class CutTimesTest {
     rounds(8);
 
     assertThat(new CutTimes(rig.archive.store(), rig.generation()).ranges()).hasSize(1);
-    // Only the command's clock speaks for the later cuts, so the older data is the safer choice.
+    // Only the backup command's clock dates the later cuts before the goal, so the older data is
+    // safer.
     RestoreGoal goal = new RestoreGoal.Time(jumpMillis + 20_000);
     assertThat(rig.restore(goal)).isEqualTo(before);
     assertThat(rig.archive.choose(goal, (String) null).notices())

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A restore goes around damage, or says what is left. */
+/** Tests that a restore bypasses damaged objects, or reports what can still be restored. */
 final class DamageFallbackTest {
   private static final RestoreGoal NEWEST = new RestoreGoal.NewestCut();
 

@@ -15,7 +15,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which generation a restore takes. The first cluster's labels are the latest of all. */
+/**
+ * Tests which generation a restore chooses. The first cluster's clock is ahead, so its cuts have
+ * the latest timestamps.
+ */
 final class LineageTest {
   private final ArchiveRig first = new ArchiveRig();
 

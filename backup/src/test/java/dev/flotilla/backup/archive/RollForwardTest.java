@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Each test writes between two cuts, and counts the entries that the groups 1 and 2 gain. */
+/**
+ * Each test writes between two consistent cuts, and counts the entries that rolling forward adds
+ * for groups 1 and 2.
+ */
 final class RollForwardTest {
   private static final Attempt ATTEMPT = Attempt.newBuilder().setBallot(1).build();
   private static final Command.Builder TICK =

@@ -90,7 +90,9 @@ final class GroupRecoveryTest {
     assertThat(nodes.disk(1).list("copies")).isEmpty();
   }
 
-  /** g1 is on n1 to n4. It loses the first two, and the next two lack so many entries. */
+  /**
+   * Places g1 on n1 to n4 and then loses n1 and n2. n3 and n4 lag by the given numbers of entries.
+   */
   private void loseHalfOfFour(int thirdLag, int fourthLag) throws IOException {
     KvOptions options =
         new KvOptions(1, cluster.state().slots().ranges(SOURCE), KvSettings.DEFAULT);
@@ -364,7 +366,7 @@ final class GroupRecoveryTest {
         .plan(request("g1", "n2", "n3"));
   }
 
-  /** The model's cluster has no name. */
+  /** Starts an archive with an empty cluster name, to match the model cluster. */
   private static ArchiveRig archiving() throws IOException {
     ArchiveRig rig = new ArchiveRig(new FakeSource("", 1), new MemoryTarget());
     rig.start();
@@ -400,7 +402,7 @@ final class GroupRecoveryTest {
     assertThatThrownBy(() -> planWith(rig)).hasMessageContainingAll("later write", "put back");
   }
 
-  // ---- which log ----
+  // ---- choosing the newest log ----
 
   /** The positions are pairs of term and index: the state's, then the end of each later term. */
   private static SurvivorLog log(long commitIndex, long... positions) {

@@ -37,7 +37,7 @@ final class ModelGroup {
   final List<Entry> log = new ArrayList<>();
   final StateMachine machine;
 
-  /** The nodes with a replica, and how many entries it lacks at the end. */
+  /** Maps each node with a replica to the number of entries missing from the end of its log. */
   final SortedMap<Integer, Integer> lagByNode = new TreeMap<>();
 
   boolean serves;
@@ -137,7 +137,10 @@ final class ModelGroup {
     return status.build();
   }
 
-  /** A replica without a leader does not know that its last three entries are committed. */
+  /**
+   * Copies a node's replica. Without a leader, the replica does not know that its last three
+   * entries are committed.
+   */
   ReplicaCopy copy(int node, Disk disk, long number) throws IOException {
     List<Entry> entries = logOf(node);
     int committed = serves ? entries.size() : Math.max(0, entries.size() - 3);

@@ -43,7 +43,7 @@ import java.util.stream.IntStream;
 /** The nodes of a {@link RecoveryScene}, as a recovery sees them. */
 final class ModelNodes implements RecoveryPorts {
 
-  /** The recovery's process has ended. */
+  /** Thrown to simulate the death of the recovery process. */
   static final class Killed extends RuntimeException {
     private static final long serialVersionUID = 1;
   }
@@ -57,12 +57,15 @@ final class ModelNodes implements RecoveryPorts {
   /** The recovery is killed when it has made this many changes. */
   int maxChanges = Integer.MAX_VALUE;
 
-  /** How many states of the lost {@code meta} the nodes have missed. */
+  /** The number of updates by which the nodes' layout lags behind a lost metadata group. */
   int layoutLag;
 
   private final SortedMap<Integer, SimulatedDisk> disks = new TreeMap<>();
 
-  /** Every history of a group, because nodes may have replicas of several. */
+  /**
+   * The original and the recovered instances of all groups, because nodes may hold replicas of
+   * either.
+   */
   private final List<ModelGroup> histories = new ArrayList<>();
 
   private long numbers;
@@ -72,7 +75,10 @@ final class ModelNodes implements RecoveryPorts {
     histories.addAll(cluster.groups.values());
   }
 
-  /** The group's second and third node are gone, and the first lacks the last entries. */
+  /**
+   * Takes down the group's second and third voters, and leaves the first one {@code lag} entries
+   * behind.
+   */
   void loseMajority(int id, int lag) {
     ModelGroup group = cluster.group(id);
     group.serves = false;
@@ -130,7 +136,7 @@ final class ModelNodes implements RecoveryPorts {
 
   @Override
   public SortedMap<Integer, String> addresses() {
-    // The others are found through these.
+    // The remaining nodes are discovered through these.
     SortedMap<Integer, String> addresses = new TreeMap<>();
     IntStream.of(1, 2, 4, 6).forEach(node -> addresses.put(node, RecoveryScene.address(node)));
     return addresses;

@@ -24,8 +24,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Loses majorities after each step of a move, recovers them, and lets the mover finish. With {@code
- * -Dflotilla.recovery=all} the survivors lag by more distances, and a second move is covered.
+ * Loses majorities after each step of a slot move, recovers the groups, and lets the move finish.
+ * {@code -Dflotilla.recovery=all} tries more replication lags for the survivors, and also covers a
+ * second move.
  */
 @Tag("slow")
 final class RecoveryDuringMovesTest {
@@ -155,7 +156,7 @@ final class RecoveryDuringMovesTest {
       String scenario = "lost " + lost + " after step " + step;
       Scene scene = new Scene(step);
       lost.forEach(group -> scene.nodes.loseMajority(group, 0));
-      // Even nodes that have seen no decision, as when they were all restarted.
+      // Also covers nodes whose layouts include no move decision, as after a restart of all nodes.
       scene.nodes.layoutLag = step % 2 == 0 ? 0 : EVERYTHING;
 
       recover(scene, lost, false);
@@ -203,7 +204,7 @@ final class RecoveryDuringMovesTest {
       if (value.isEmpty() && said.contains("they start empty")) {
         continue;
       }
-      // The last write before the first that a survivor lacks.
+      // The last write that must survive: the one before the first write that a survivor lacks.
       int newest =
           writes.stream()
               .takeWhile(write -> write.index() <= survives[write.group()])
@@ -258,7 +259,10 @@ final class RecoveryDuringMovesTest {
     }
   }
 
-  /** As after {@code flotilla init} on empty disks, when its leader writes the file LAYOUT. */
+  /**
+   * This happens after {@code flotilla init} on empty disks, when the metadata group's leader
+   * restores its state from the LAYOUT file.
+   */
   @Test
   void aMetaThatServesButHasForgottenAMoveIsCorrectedWithoutAStop() throws IOException {
     for (int step = 2; step <= STEPS_OF_A_MOVE; step++) {

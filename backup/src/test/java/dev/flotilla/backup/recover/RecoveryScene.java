@@ -72,11 +72,11 @@ final class RecoveryScene implements GroupCalls, StateStore {
   private static final List<RingGroup> RING = List.of(new RingGroup(SOURCE, "g1", 20));
   private static final SlotTable FIRST = Ring.table(RING, 1);
 
-  /** After {@link #addTarget}. */
+  /** The desired slot table after {@link #addTarget}. */
   static final SlotTable WANTED =
       Ring.table(List.of(RING.getFirst(), new RingGroup(TARGET, "g2", 1)), 1);
 
-  /** So that the slots of g2 take two moves under load. */
+  /** Sized so that, under load, g2 receives its slots in two moves. */
   private static final MoveSettings MOVES =
       new MoveSettings(
           1_600, 1 << 20, 4, 1 << 20, 1 << 10, 1_000, 1 << 30, 99, Duration.ofSeconds(10));
@@ -182,7 +182,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
         result.getRevision(), MetaCopy.of(result.getRange().getResponse()).entries());
   }
 
-  /** The nodes learn the newest state. */
+  /** Reads the latest cluster state from the metadata group, records it and notifies the mover. */
   void follow() {
     ClusterState state = ClusterState.of(readMeta(StateKeys.PREFIX)).orElseThrow();
     states.add(state);
@@ -192,7 +192,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
     }
   }
 
-  /** Puts g2 on the ring, for some hundred slots. */
+  /** Adds g2 to the ring with a weight that gives it several hundred slots. */
   void addTarget() {
     write(
         new StateChange(state())
@@ -327,11 +327,16 @@ final class RecoveryScene implements GroupCalls, StateStore {
   }
 
   /**
-   * @param index of the entry in the group's log
+   * An acknowledged write.
+   *
+   * @param index the index of its entry in the group's log
    */
   record Written(String key, String value, long revision, int group, long index) {}
 
-  /** Empty while no group serves the key. Asks both groups, as a client with an old table would. */
+  /**
+   * Writes the key, or returns empty if no group serves it. Tries both groups, as a client with a
+   * stale slot table would.
+   */
   Optional<Written> put(String key, String value) {
     Put.Builder put =
         Put.newBuilder()
@@ -360,7 +365,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
     return serving.stream().findFirst();
   }
 
-  /** Empty for an absent key. */
+  /** Returns the key's value, or an empty string if the key is absent. */
   String get(String key) {
     return get(owner(key).orElseThrow(), key).getValue().toStringUtf8();
   }

@@ -128,7 +128,7 @@ final class RebuildTest {
     for (RecordedCluster life : lives) {
       for (int group : List.of(1, 2, ETCD, META)) {
         for (List<Long> earlier : numbers) {
-          // The first two are positions of watches.
+          // The first two numbers are watch positions: a log index and an etcd revision.
           assertThat(watchFrom(life.group(group), earlier.get(group < ETCD ? 0 : 1) + 1))
               .isEqualTo(Status.STATUS_COMPACTED);
         }

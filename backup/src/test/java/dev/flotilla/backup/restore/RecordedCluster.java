@@ -47,7 +47,7 @@ final class RecordedCluster {
     this.founded = founded;
   }
 
-  /** Two nodes, which have all groups. */
+  /** Returns the initial state of a two-node cluster in which both nodes host all groups. */
   static InitialClusterState genesis(int kvGroups) {
     List<GroupView.Member> members =
         List.of(new GroupView.Member(1, "a:1"), new GroupView.Member(2, "b:1"));
@@ -116,7 +116,7 @@ final class RecordedCluster {
     return content;
   }
 
-  /** Every group, up to its last entry. */
+  /** Replays every group up to its last entry. */
   List<Replay> replay(Workspace workspace) throws IOException {
     List<Replay> replays = new ArrayList<>();
     for (RecordedGroup group : groups.values()) {
@@ -135,7 +135,7 @@ final class RecordedCluster {
     return restore(replay(workspace), workspace, kvGroups, options);
   }
 
-  /** Goes through the checkpoints, as nodes do, and audits the groups. */
+  /** Restores the groups by installing checkpoints, as nodes do, and audits the result. */
   static RecordedCluster restore(
       List<Replay> old, Workspace workspace, int kvGroups, Rebuild.Options options)
       throws IOException {

@@ -35,7 +35,7 @@ final class RecordedGroup {
   final List<CommittedEntry> log = new ArrayList<>();
   private final long term;
 
-  /** The stamp of the next entries. */
+  /** The timestamp of subsequent entries. */
   long millis;
 
   RecordedGroup(GroupLayout layout, KvEngine engine, KvOptions options, long millis) {

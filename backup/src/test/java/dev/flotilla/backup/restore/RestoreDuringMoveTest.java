@@ -29,7 +29,10 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A slot with the keys {s}1, {s}2 … moves away in vain, then away, then back. */
+/**
+ * Tests restores at each step of three moves of the slot with the keys {s}1, {s}2 and so on: an
+ * aborted move, a completed move, and a move back.
+ */
 final class RestoreDuringMoveTest {
   private static final int SLOT = Slots.of("s".getBytes(UTF_8));
 
@@ -107,7 +110,10 @@ final class RestoreDuringMoveTest {
     moments.add(new Moment(first.log.size(), second.log.size(), keys));
   }
 
-  /** Two new groups, so that files are reused where they can be. */
+  /**
+   * Restores the logs up to the given lengths into two new groups, so that files are reused where
+   * possible.
+   */
   private SortedMap<String, KeyInfo> restore(int ofFirst, int ofSecond) throws IOException {
     Workspace workspace = RecordedCluster.workspace();
     List<Replay> old =

@@ -47,7 +47,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A payer in g1 gives 10 to an account in g2, and 10 to a new one there. */
+/**
+ * Restores cuts taken during a transaction in which an account in g1 pays 10 each to an existing
+ * and a new account in g2.
+ */
 @Tag("slow")
 final class RestoreDuringTransactionsTest {
   /** The lengths and hashes of both logs after a step, and whether the transfer had committed. */
@@ -138,7 +141,10 @@ final class RestoreDuringTransactionsTest {
             paid));
   }
 
-  /** The source keeps its copy until the first steps in the target are over. */
+  /**
+   * Moves the key's slot. Runs {@code thereafter} once the target is active, but before the source
+   * deletes its copy.
+   */
   private void move(String key, RecordedGroup source, RecordedGroup target, Runnable thereafter) {
     int slot = slotOf(key);
     moves++;
@@ -203,7 +209,7 @@ final class RestoreDuringTransactionsTest {
     }
   }
 
-  /** Two groups keep their files, and three are built anew. */
+  /** A restore into two groups reuses their files; a restore into three rebuilds them. */
   @ParameterizedTest
   @ValueSource(ints = {2, 3})
   void aCutAfterAnyStepHasTheTransferWholeOrNotAtAll(int groups) throws IOException {

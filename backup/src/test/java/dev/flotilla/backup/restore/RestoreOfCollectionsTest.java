@@ -28,7 +28,7 @@ final class RestoreOfCollectionsTest {
 
   RestoreOfCollectionsTest() throws IOException {}
 
-  /** One group keeps its files, and two are built anew. */
+  /** A restore into one group keeps the files, whereas a restore into two groups rebuilds them. */
   @ParameterizedTest
   @ValueSource(ints = {1, 2})
   void eachPointInTimeHasTheTypeAndThePartsOfThen(int groups) throws IOException {
@@ -58,7 +58,7 @@ final class RestoreOfCollectionsTest {
     return Put.newBuilder().setKey(KEY).setType(ValueType.VALUE_TYPE_SET);
   }
 
-  /** Returns the length of the log after it. */
+  /** Commits the put and returns the new length of the log. */
   private int commit(Put.Builder put) {
     Command.Builder command = Command.newBuilder();
     command.getCommitBuilder().getPartBuilder().addOpsBuilder().setPut(put);

@@ -30,7 +30,10 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The command's calls, to nodes that store real {@link Seeds} and have no replicas. */
+/**
+ * Tests the restore command's calls against fake nodes that store real {@link Seeds} but run no
+ * replicas.
+ */
 final class RestoreTargetTest {
   private static final ClusterState FOUNDED = RecordedCluster.genesis(2).state();
   private static final List<SeedFiles> FIRST = seeds(START_MILLIS + 1);
@@ -170,7 +173,7 @@ final class RestoreTargetTest {
   void aRestoreThatIsKilledAtAnyCallIsFinishedByTheNext() throws IOException {
     int calls = 0;
     for (; !restoreUntilKilled(calls); calls++) {
-      // A group that is founded may have taken writes, so its state must stay.
+      // A bootstrapped group may have accepted writes, so its state must be kept.
       Seed expected = (foundingOrder.isEmpty() ? SECOND : FIRST).getFirst().seed();
       restore(SECOND);
       for (Node node : nodes) {

@@ -13,7 +13,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** From level 5 on, the archived log goes on when groups come and go. */
+/**
+ * From feature level 5 on, the archived log continues without a gap when groups are added or
+ * removed.
+ */
 final class AddedGroupTest {
   private static final Duration DAY = Duration.ofDays(1);
 

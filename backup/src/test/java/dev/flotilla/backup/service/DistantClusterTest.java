@@ -15,7 +15,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The service reads the logs of several groups at once, as a distant cluster needs it. */
+/**
+ * Tests that the backup service reads the groups' logs concurrently, as a high-latency link
+ * requires.
+ */
 final class DistantClusterTest {
   private static final int GROUPS = 8;
   private static final Duration DAY = Duration.ofDays(1);

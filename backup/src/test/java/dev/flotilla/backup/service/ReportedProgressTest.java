@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The service tells the cluster only what can be restored, and logs whatever holds it up. */
+/**
+ * Tests that the backup service reports only restorable progress to the cluster, and logs whatever
+ * blocks it.
+ */
 final class ReportedProgressTest {
   private final ArchiveRig rig = new ArchiveRig();
 

@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The nodes' folders are put back from a copy, and are written to again in the same term. */
+/**
+ * Tests backups after the nodes' data directories are rolled back to a copy and receive new writes
+ * in the same term.
+ */
 final class RolledBackClusterTest {
   private final ArchiveRig rig = new ArchiveRig();
 
@@ -36,7 +39,7 @@ final class RolledBackClusterTest {
     rig.assertIntact();
   }
 
-  /** With two writes, the next cut has the very indexes and terms that the archive ends with. */
+  /** With two writes, the next cut has exactly the indexes and terms at which the archive ends. */
   @ParameterizedTest
   @ValueSource(ints = {0, 2, 9})
   void aServiceThatStartsAfterwardsNoticesIt(int writes) throws IOException {

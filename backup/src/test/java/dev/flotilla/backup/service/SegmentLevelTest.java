@@ -11,7 +11,10 @@ import dev.flotilla.proto.level.Levels;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** An earlier release refuses a segment by its level. It would skip the commands. */
+/**
+ * A segment's feature level makes an earlier release reject the segment. Otherwise that release
+ * would skip the commands it does not know.
+ */
 final class SegmentLevelTest {
   private static final Command OF_LEVEL_5 =
       Command.newBuilder().setForget(Forget.getDefaultInstance()).build();

@@ -23,8 +23,9 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
 /**
- * Months in the life of one target. The real service, pruner, verifier and restore work for a model
- * of a cluster, whose folders can be put back and copied. A seed decides everything.
+ * A deterministic, seeded simulation of months of activity on one backup target. The real backup
+ * service, pruner, verifier and restore run against a model cluster, whose data directories can be
+ * copied and rolled back.
  */
 final class ArchiveSimulation {
   private static final int EVENTS = 40;
@@ -61,7 +62,7 @@ final class ArchiveSimulation {
     retention = new RetentionRules(reached);
     restores = new RestoreRules(reached);
     rig.cluster.level = random.nextBoolean() ? Levels.V0_3 : Levels.V0_4;
-    // A fault that is left out lets a run get further with the others.
+    // Swarm testing: omitting some faults lets a run explore the others more deeply.
     Arrays.stream(Event.values())
         .filter(event -> event.weight > 2 || random.nextInt(3) > 0)
         .forEach(event -> events.addAll(Collections.nCopies(event.weight, event)));
@@ -178,7 +179,10 @@ final class ArchiveSimulation {
     }
   }
 
-  /** Runs a writer that may delete what is older than the period, and nothing else. */
+  /**
+   * Runs a command, checks that it deleted only backups older than {@code keep}, and returns
+   * whether it succeeded.
+   */
   private boolean write(Duration keep, Command command) {
     List<String> before = wholeBackups();
     boolean done = attempt(command);
@@ -223,7 +227,10 @@ final class ArchiveSimulation {
         () -> noteIf(!rig.prune(keep).keptAsFallback().isEmpty(), Situation.OLD_BACKUP_SPARED));
   }
 
-  /** Drops what this part of an object's name stands for. */
+  /**
+   * Picks a matching object, and drops the generation or backup named by its path segment at index
+   * {@code part}.
+   */
   private void drop(Predicate<String> objects, int part) {
     List<String> names = rig.target.names().stream().filter(objects).toList();
     if (!names.isEmpty()) {
@@ -246,7 +253,10 @@ final class ArchiveSimulation {
     noteIf(!generation().equals(before), Situation.ROLL_BACK_NOTICED);
   }
 
-  /** The same machine and target for another cluster, or another target for the same cluster. */
+  /**
+   * Returns a rig for the given cluster and objects that keeps the current clock offset and target
+   * location.
+   */
   private ArchiveRig rigFor(FakeSource cluster, MemoryTarget objects) {
     serving = false;
     ArchiveRig next = new ArchiveRig(cluster, objects);
@@ -256,7 +266,10 @@ final class ArchiveSimulation {
     return next;
   }
 
-  /** The original's service still has its lease when the copy is first written. */
+  /**
+   * Switches to a copy of the target, and writes to it while the original's service still holds its
+   * lease.
+   */
   private void copyTarget() {
     MemoryTarget copy = rig.target.objects.copy();
     serve();
@@ -266,7 +279,7 @@ final class ArchiveSimulation {
     noteIf(write(FOR_EVER, rig::create) && besideService, Situation.COPY_WRITTEN);
   }
 
-  /** Mostly hits what only the newest backup needs, because that is what pruning relies on. */
+  /** Damages a random object. Favours recent ones, because pruning relies on the newest backup. */
   private void damage() {
     List<String> names = rig.target.names();
     if (random.nextBoolean()) {
@@ -285,7 +298,10 @@ final class ArchiveSimulation {
     }
   }
 
-  /** It comes while the service has the lease, and again after the service was paused for long. */
+  /**
+   * Runs a pruner while the service holds the lease, and again after the paused service's lease has
+   * expired.
+   */
   private void secondWriter() {
     serve();
     if (serving) {
@@ -297,7 +313,10 @@ final class ArchiveSimulation {
     }
   }
 
-  /** A copy of the cluster has leases of its own, so nothing keeps it from the target. */
+  /**
+   * Backs up a clone of the cluster to the same target. The clone has separate leases, so nothing
+   * prevents this.
+   */
   private void cloneWrites() {
     boolean wasServing = serving;
     ArchiveRig clone = rigFor(rig.cluster.copy(), rig.target.objects);

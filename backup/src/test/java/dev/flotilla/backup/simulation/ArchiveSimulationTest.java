@@ -11,10 +11,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A whole backup remains, and {@code list} and {@code verify} say what a restore will do.
+ * Checks that an intact backup always remains, and that {@code list} and {@code verify} predict
+ * what a restore does.
  *
- * <p>It runs months in the life of a target, while clocks jump, objects are damaged and writers are
- * killed. {@code -Darchive.seeds=N} sets the number of runs.
+ * <p>Each run simulates months of a backup target's use, with clock jumps, damaged objects and
+ * killed writers. {@code -Darchive.seeds=N} sets the number of runs.
  */
 final class ArchiveSimulationTest {
   private static final long FIRST_SEED = Long.getLong("archive.firstSeed", 1);

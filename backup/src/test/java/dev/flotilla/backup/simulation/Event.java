@@ -1,6 +1,6 @@
 package dev.flotilla.backup.simulation;
 
-/** What a run does next. The weight says how often. */
+/** A step of the archive simulation, with its relative frequency. */
 enum Event {
   SERVE(8),
   CREATE(6),

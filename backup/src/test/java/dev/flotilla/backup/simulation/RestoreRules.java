@@ -24,7 +24,9 @@ import java.util.Set;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What {@code list} and {@code verify} say is what a restore does. */
+/**
+ * Checks that the reports of {@code list} and {@code verify} match what a restore actually does.
+ */
 final class RestoreRules {
   private static final RestoreGoal NEWEST = new RestoreGoal.NewestCut();
   private static final Pattern ADVICE =
@@ -35,7 +37,7 @@ final class RestoreRules {
   /** The state hashes by the cut's label. Two histories may use one label. */
   private final Map<Long, Set<Map<Integer, Long>>> states = new HashMap<>();
 
-  /** Objects with damage that leaves their size as it was. */
+  /** The objects that were corrupted without a change in size. */
   final Set<String> flipped = new HashSet<>();
 
   RestoreRules(Set<Situation> reached) {
@@ -48,7 +50,10 @@ final class RestoreRules {
     cluster.hashesAtCuts.clear();
   }
 
-  /** Just after a backup, a restore may ask for a choice, but never takes another history. */
+  /**
+   * Checks that a restore right after a backup either yields that backup's state or is refused. It
+   * must never pick another history.
+   */
   void checkNewestIs(ArchiveRig rig, Map<Integer, Long> hashes) throws IOException {
     restoreNewest(rig)
         .ifPresent(it -> assertThat(it).as("the newest backup is restored").isEqualTo(hashes));
@@ -113,7 +118,10 @@ final class RestoreRules {
     }
   }
 
-  /** The times that {@code list} prints, where it knows all the damage. */
+  /**
+   * Checks that the times printed by {@code list} are restorable, unless {@code verify} finds
+   * different ranges.
+   */
   private void checkTimes(ArchiveRig rig, Generation listed, Generation verified)
       throws IOException {
     if (listed.intact().ranges().equals(verified.intact().ranges())) {
@@ -149,7 +157,10 @@ final class RestoreRules {
     assertThat(states.get(label)).as("%s foresees the cut", command).contains(restored.get());
   }
 
-  /** Empty when it is refused. A backup that the refusal recommends must restore. */
+  /**
+   * Restores the newest cut and returns its hashes, or empty if the restore is refused. A backup
+   * that the refusal recommends must be restorable.
+   */
   private Optional<Map<Integer, Long>> restoreNewest(ArchiveRig rig) throws IOException {
     try {
       return Optional.of(rig.restoreAroundDamage(NEWEST));

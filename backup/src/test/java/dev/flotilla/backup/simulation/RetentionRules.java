@@ -16,7 +16,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * What writers may delete. It knows the true time, and reads backups without the product's help.
+ * A test oracle for which backups writers may delete. The oracle knows the true time and checks
+ * backups independently of the code under test.
  */
 final class RetentionRules {
   /** The true time, and how often each clock has jumped until then. */
@@ -24,7 +25,7 @@ final class RetentionRules {
 
   private final Set<Situation> reached;
 
-  /** By the manifest's name, in the order in which they were taken. */
+  /** When each backup was taken, by manifest name, oldest first. */
   private final Map<String, Moment> taken = new LinkedHashMap<>();
 
   RetentionRules(Set<Situation> reached) {
@@ -55,7 +56,7 @@ final class RetentionRules {
     return manifest.substring(0, manifest.indexOf('/'));
   }
 
-  /** Oldest first. */
+  /** Returns the intact backups, oldest first. */
   List<String> wholeBackups(FaultyTarget target, Moment now) {
     List<String> stored = manifests(target);
     stored.forEach(name -> taken.putIfAbsent(name, now));
@@ -78,7 +79,8 @@ final class RetentionRules {
       boolean clusterJumped = now.clusterJumps() > then.clusterJumps();
       boolean commandJumped = now.commandJumps() > then.commandJumps();
       if (!clusterJumped || !commandJumped) {
-        // A backup is noted some cuts after its own, and each cut takes a millisecond.
+        // Allow slack: a backup is recorded a few cuts after its own, and each cut takes a
+        // millisecond.
         assertThat(now.millis() - then.millis() + 100)
             .as("one wrong clock does not delete %s", gone)
             .isGreaterThan(keep.toMillis());

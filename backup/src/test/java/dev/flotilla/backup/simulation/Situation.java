@@ -1,6 +1,9 @@
 package dev.flotilla.backup.simulation;
 
-/** Situations that the runs must reach, or their rules would prove nothing. */
+/**
+ * Coverage points that the simulation must reach, because its invariants would otherwise hold
+ * vacuously.
+ */
 enum Situation {
   PRUNED,
   PRUNED_WITH_A_WRONG_CLOCK,

@@ -43,7 +43,7 @@ final class DamagedObjectTest {
       }
     }
 
-    /** Of a missing segment only the number is known. */
+    /** Returns how an error names the object. A missing segment is known only by its number. */
     String named(String name) {
       return SegmentName.parse(name)
           .filter(_ -> this == MISSING)
@@ -122,7 +122,7 @@ final class DamagedObjectTest {
     }
   }
 
-  /** The way out that docs/operate/restore.md describes. */
+  /** Tests the workaround that docs/operate/restore.md describes. */
   @Test
   void withoutTheManifestOfADamagedBackupTheOneBeforeItReachesTheSameTime() throws IOException {
     ArchiveRig rig = archive();

@@ -137,7 +137,7 @@ final class BackupJobTest {
 
   @Test
   void aBackupOutlivesTheNodeThatItReadsFrom() throws IOException {
-    // The first backup meets the loss when it reads a file, the second when it asks for a hash.
+    // The first backup loses its node while reading a file, and the second while requesting a hash.
     for (int backups = 1; backups <= 2; backups++) {
       rig.cluster.doomedCheckpoints = 1;
       rig.create();

@@ -9,7 +9,9 @@ import java.io.IOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Which targets share a lease, while a service writes to the first. */
+/**
+ * Tests which backup targets share a writer lease with the target that a running service writes to.
+ */
 final class CopiedTargetTest {
   private final ArchiveRig rig = new ArchiveRig();
 

@@ -16,7 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** From level 5 on, no object is replaced, and none needs to be deleted. */
+/** From feature level 5 on, backups never replace an object and never need to delete one. */
 final class WriteOnceTargetTest {
   private static final String INVENTORY = ObjectNames.inventory(ObjectNames.generation(1));
 

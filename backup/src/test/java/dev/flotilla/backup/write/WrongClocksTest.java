@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** No single clock deletes a young backup, and none keeps an old one for ever. */
+/**
+ * Tests that no single wrong clock causes a recent backup to be deleted, or an old one to be kept
+ * forever.
+ */
 final class WrongClocksTest {
   private static final Duration KEEP = Duration.ofDays(14);
   private static final Duration MONTH = Duration.ofDays(30);
@@ -86,7 +89,9 @@ final class WrongClocksTest {
     rig.archive.store().put(name, manifest.toByteArray());
   }
 
-  /** Release 0.3 went on in the same generation when the nodes' folders were put back. */
+  /**
+   * Release 0.3 stayed in the same generation when the nodes' data directories were rolled back.
+   */
   @Test
   void aLabelInTheFutureNeitherPushesOutTheNewestBackupNorStays() throws IOException {
     BackupManifest.Builder abandoned = rig.create().manifest().toBuilder();

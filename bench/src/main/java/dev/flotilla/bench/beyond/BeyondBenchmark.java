@@ -37,8 +37,9 @@ import picocli.CommandLine.Option;
 /**
  * The {@code bench/run beyond} command, which benchmarks a data set many times larger than a node's
  * memory. The command compares random reads and writes with Kvrocks, and runs maintenance
- * operations under a steady load. Results are recorded by experiment, round (repetition) and
- * subject (the measured system). Loading and restoring have only one round.
+ * operations under a steady load. Results are recorded by experiment, round (repetition), subject
+ * (the measured system) and an optional label. A {@link Sample} is one such result. Loading and
+ * restoring have only one round.
  */
 @Command(
     name = "beyond",

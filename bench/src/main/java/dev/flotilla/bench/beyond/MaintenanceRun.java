@@ -90,6 +90,7 @@ final class MaintenanceRun {
             .toList();
     ProcessUsage balancer = used.getFirst();
     ProcessUsage nodes = used.stream().skip(1).reduce(ProcessUsage.NONE, ProcessUsage::plus);
+    // The load's throughput and latency during this phase.
     Reading reading = load.intervalReading();
     runner.add(
         Experiment.BEYOND_MAINTENANCE,

@@ -87,6 +87,7 @@ final class PerSlotDataset {
     return new String(bytes, ISO_8859_1);
   }
 
+  /** Returns a read that checks only the value's length: the expected prefix is empty. */
   LoadOperation get(SplittableRandom random) {
     return new LoadOperation.Get(
         randomStringKey(random).getBytes(ISO_8859_1), new byte[0], VALUE_BYTES);
@@ -132,7 +133,7 @@ final class PerSlotDataset {
 
   /**
    * Returns the commands of one batch. They form a transaction, because Kvrocks, which the
-   * benchmark loads for comparison, would sync each command of a plain pipeline separately.
+   * benchmark loads for comparison, would sync each command of a pipeline without MULTI separately.
    */
   private List<List<String>> batch(int slot, int firstHash, SplittableRandom random) {
     List<String> mset = new ArrayList<>(List.of("MSET"));

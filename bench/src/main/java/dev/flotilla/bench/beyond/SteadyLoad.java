@@ -17,8 +17,8 @@ import org.HdrHistogram.Recorder;
 
 /**
  * Sends a mix of Redis commands at a fixed rate, without retries, for the benchmark with data
- * larger than ("beyond") memory. The preloaded {@link PerSlotDataset} has equally many keys in each
- * slot. Latency is measured from each command's scheduled time, which avoids coordinated omission.
+ * larger than memory. The preloaded {@link PerSlotDataset} has equally many keys in each slot.
+ * Latency is measured from each command's scheduled time, which avoids coordinated omission.
  */
 final class SteadyLoad implements AutoCloseable {
   private static final int CONNECTIONS = 100;
@@ -94,7 +94,10 @@ final class SteadyLoad implements AutoCloseable {
     }
   }
 
-  /** Returns the throughput, latencies and failures since the previous call. */
+  /**
+   * Returns the throughput, latencies and failures since the previous call. The reading's 0 means
+   * that no unmeasured warm-up precedes the interval.
+   */
   Reading intervalReading() {
     Histogram latencies = latencyMicros.getIntervalHistogram();
     long nanos = System.nanoTime() - intervalStartNanos;

@@ -24,7 +24,10 @@ public interface LoadClient {
    */
   record TrialSpec(LoadCase cell, double rate, double leadInSeconds, double seconds) {}
 
-  /** Runs a trial. If so configured, the first call preloads all keys. */
+  /**
+   * Runs a trial, and returns its throughput and latency. If so configured, the first call preloads
+   * all keys.
+   */
   Reading runTrial(TrialSpec trial) throws IOException, InterruptedException;
 
   /** Runs a closed-loop trial. */

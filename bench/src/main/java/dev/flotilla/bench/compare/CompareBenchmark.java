@@ -202,8 +202,9 @@ public final class CompareBenchmark extends Benchmark {
             mix == Mix.SET ? Experiment.COMPARED_WRITES : Experiment.COMPARED_READS;
         for (int outstanding : load.outstanding()) {
           LoadCase loadCase = new LoadCase(type.name(), mix, outstanding);
-          // A candidate is a configuration to measure. Its subject (the product) and variant label
-          // its row in the report.
+          // A candidate is a configuration to measure. Its row in the report is labeled with the
+          // subject (the product) and the variant (the setup, client type and concurrency). An
+          // experiment is one table of the report.
           Candidate candidate =
               new Candidate(
                   system.subject(),

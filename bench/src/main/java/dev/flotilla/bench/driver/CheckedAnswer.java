@@ -27,6 +27,13 @@ public record CheckedAnswer(
     return new CheckedAnswer(0, 0, null, OperationFailure.conflict(excerpt));
   }
 
+  /**
+   * Returns the result of a failed operation.
+   *
+   * @param code the label by which failures are counted
+   * @param effect what is known about the operation's outcome
+   * @param excerpt the text of the response or error
+   */
   public static CheckedAnswer failed(String code, OperationFailure.Effect effect, String excerpt) {
     return new CheckedAnswer(0, 0, null, new OperationFailure(code, effect, excerpt));
   }

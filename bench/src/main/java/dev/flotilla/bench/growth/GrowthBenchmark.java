@@ -54,9 +54,9 @@ public final class GrowthBenchmark extends Benchmark {
   /**
    * The parts of the benchmark, in the order in which they run. {@code START} needs a new cluster,
    * and {@code MOVE} (slot migration) fills the cluster with keys. {@code START} measures the
-   * warm-up time, {@code LIGHT} the disk writes under light load, {@code REQUESTS} plain reads and
-   * writes, {@code GROUPS} many groups on shared nodes, {@code ARCHIVE} continuous log archiving,
-   * and {@code SCALE} groups on dedicated nodes.
+   * warm-up time, {@code LIGHT} the disk writes under light load, {@code REQUESTS} reads and writes
+   * without background work, {@code GROUPS} many groups on shared nodes, {@code ARCHIVE} continuous
+   * log archiving, and {@code SCALE} groups on dedicated nodes.
    */
   enum Part {
     START,

@@ -29,8 +29,8 @@ final class MoveForecast {
   }
 
   /**
-   * Adds the estimated and the actual remaining time to the reading, unless the migration was
-   * almost complete after ten seconds.
+   * Adds the estimated and the actual remaining time to a benchmark's result, unless the migration
+   * was almost complete after ten seconds.
    */
   Reading addTo(Reading reading) {
     return lastReportSeconds <= ESTIMATE_AT_SECONDS + 1

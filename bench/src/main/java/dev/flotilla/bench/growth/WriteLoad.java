@@ -22,8 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.ToIntFunction;
 
 /**
- * A closed-loop write workload.
+ * A closed-loop write workload. Each run returns a {@link Reading} of its throughput and latencies.
  *
+ * @param drivers opens the clients that send the writes
+ * @param data generates the numbered keys and their values
  * @param nextKey chooses the number of the next key to write
  * @param leadInSeconds how long the load runs before the measurement begins; must be positive
  */
@@ -49,7 +51,10 @@ record WriteLoad(
     return run(Math.max(1, (long) (seconds * 1e9)), _ -> {}, () -> false);
   }
 
-  /** Starts the work after the lead-in, and measures the load until the work completes. */
+  /**
+   * Starts the work after the lead-in, and measures the load until the work completes. The load's
+   * progress reports (ticks) show when the lead-in is over.
+   */
   Reading measureDuring(Work work) throws IOException, InterruptedException {
     CountDownLatch measuring = new CountDownLatch(1);
     AtomicBoolean ended = new AtomicBoolean();

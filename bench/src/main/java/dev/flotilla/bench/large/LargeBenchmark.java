@@ -20,6 +20,8 @@ import picocli.CommandLine.Option;
 /**
  * The {@code bench/run large} command, which checks the memory usage and CPU time of one large
  * group. The command compares two data sizes within a single run, so it has no repeated rounds.
+ * {@link Builds} are the Flotilla checkouts under test, each with a {@link Testbed} that runs its
+ * servers.
  */
 @Command(
     name = "large",

@@ -138,6 +138,8 @@ final class LoadLoop implements Driver.Listener {
   public void onResponse(int connection, LoadOperation operation, CheckedAnswer response) {
     OperationFailure failure = response.failure();
     if (failure == null) {
+      // A follow-up, such as the write of a read-modify-write, is timed as part of the same
+      // operation.
       LoadOperation followUp = source.onSuccess(connection, response);
       if (followUp != null) {
         driver.submit(connection, followUp);

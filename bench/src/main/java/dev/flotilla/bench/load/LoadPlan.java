@@ -8,6 +8,7 @@ import dev.flotilla.bench.driver.Driver;
  * @param drivers opens each thread's connections to the database
  * @param connections the total number of simulated clients
  * @param threads the number of load threads; one can saturate a two-core database
+ * @param source generates each thread's operations
  * @param arrivals the schedule on which operations start
  * @param seed the random seed for the arrival times of an open loop
  * @param warmupNanos the duration of the unmeasured warm-up

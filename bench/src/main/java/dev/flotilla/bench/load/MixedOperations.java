@@ -17,7 +17,13 @@ final class MixedOperations implements OperationSource {
   private static final int MAX_SCAN_STARTS = 4_096;
 
   private final Mix mix;
+
+  /**
+   * Generates the numbered keys and their values. An insert allocates a key number, and then
+   * acknowledges it on success, so that the key can be read, or releases it for reuse.
+   */
   private final Dataset data;
+
   private final SplittableRandom random;
   private final Distribution.Chooser chooser;
   private final boolean latest;

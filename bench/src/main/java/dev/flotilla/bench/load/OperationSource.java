@@ -39,8 +39,9 @@ public interface OperationSource {
   default void onFailure(int connection, LoadOperation operation) {}
 
   /**
-   * Returns sources that generate operations in the proportions of a mix. All threads and runs
-   * against the same database share the data set.
+   * Returns sources that generate operations in the proportions of a mix (the percentages of reads,
+   * updates, inserts and scans), on keys drawn from the distribution. All threads and runs against
+   * the same database share the data set.
    */
   static Factory mixed(Mix mix, Distribution distribution, Dataset data, long seed) {
     return (thread, _) -> new MixedOperations(mix, distribution, data, randomFor(seed, thread));

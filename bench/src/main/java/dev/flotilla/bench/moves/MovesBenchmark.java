@@ -125,8 +125,9 @@ public final class MovesBenchmark extends Benchmark {
   }
 
   /**
-   * Converts one system's results to samples and stores them. A pause is the time for which a
-   * migration blocked its slots, and shrinking is the removal of the added group.
+   * Stores one system's results for the report, as one {@link Reading} (rate, latencies and further
+   * details) per phase. A pause is the time for which a migration blocked its slots, and shrinking
+   * is the removal of the added group.
    *
    * @param before the group that owns each slot before a group is added
    * @param after the group that owns each slot afterwards

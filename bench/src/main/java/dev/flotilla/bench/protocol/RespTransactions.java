@@ -38,8 +38,8 @@ public record RespTransactions(boolean waitsForDisks)
 
   @Override
   public CheckedAnswer check(LoadOperation operation, List<RespProtocol.Reply> replies) {
-    // A reply's line identifies its type. EXEC may return any integers, whereas WAITAOF must count
-    // at least one local and one replica fsync.
+    // line() is a text that identifies the type of a decoded reply. EXEC may return any integers,
+    // whereas WAITAOF must count at least one local and one replica fsync.
     String positive = RespProtocol.POSITIVE_INTEGER_ARRAY.line();
     RespProtocol.Reply exec = replies.get(COMMANDS - 1);
     if (!exec.line().equals(positive) && !exec.line().equals(RespProtocol.INTEGER_ARRAY.line())) {

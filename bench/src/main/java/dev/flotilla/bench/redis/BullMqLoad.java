@@ -17,6 +17,14 @@ import java.util.stream.Collectors;
  */
 record BullMqLoad(Processes processes, Process node) implements RedisLoad.Generator {
 
+  /**
+   * Starts the Node.js process.
+   *
+   * @param testbed manages the benchmark's processes
+   * @param ports the ports of the Redis servers
+   * @param waitAof whether each of BullMQ's scripts is followed by WAITAOF, so that it waits until
+   *     its writes are durable
+   */
   static BullMqLoad start(Testbed testbed, List<Integer> ports, boolean waitAof)
       throws IOException {
     Path script = testbed.environment.root().resolve("bench/bullmq/jobs.mjs");

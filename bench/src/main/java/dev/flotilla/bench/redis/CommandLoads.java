@@ -23,7 +23,8 @@ import java.util.function.Function;
 /**
  * Creates the Redis benchmark's workloads that repeat a single command, and preloads the data that
  * they need. Each {@link RespProtocol} is given a pipeline depth, and whether to send {@code
- * WAITAOF}.
+ * WAITAOF}. A {@link Dataset} generates numbered keys and their values, and {@link Scale} has the
+ * sizes that all benchmarks share.
  */
 final class CommandLoads {
   private static final int PIPELINE_DEPTH = 16;

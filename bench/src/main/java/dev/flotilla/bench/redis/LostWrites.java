@@ -30,7 +30,9 @@ import tools.jackson.databind.JsonNode;
 /**
  * Measures data loss in a failover: kills the leader while clients write new keys, and counts the
  * acknowledged writes that are missing afterwards. A {@link RedisRow} (a workload in the
- * benchmark's report) selects the fault; {@code STALL} suspends the followers before the kill.
+ * benchmark's report) selects the fault; {@code STALL} suspends the followers before the kill. The
+ * counts are attached as details (extra report columns) to a {@link Reading}, the result of one
+ * run.
  */
 final class LostWrites {
   private static final Duration DELAY_BEFORE_FAULT = Duration.ofSeconds(1);
@@ -207,6 +209,7 @@ final class LostWrites {
       return data.set(next++, random);
     }
 
+    /** Records the acknowledgement, and returns null because no follow-up operation is needed. */
     @Override
     public @Nullable LoadOperation onSuccess(int connection, CheckedAnswer answer) {
       acknowledged.set(inFlight[connection]);

@@ -245,7 +245,12 @@ public final class RedisBenchmark extends Benchmark {
     private final TrialRunner runner;
     private final RedisLoadRunner loads;
     private final CommandLoads commands;
+
+    /**
+     * Creates loads like {@link #commands}, but on ten times as many keys, to provoke cache misses.
+     */
     private final CommandLoads manyKeys;
+
     private final QueueLoads queues;
     private final Deployment cluster;
     private final Path data;

@@ -13,10 +13,13 @@ import java.util.function.Function;
 /**
  * Warms up and measures the workloads of the Redis benchmark. Each trial (one measured run of one
  * workload) is stored immediately. A workload that fails is dropped, and the others continue. A
- * workload's subject is the system that it runs on, and its row is its place in the report.
+ * workload's subject is the system that it runs on, and its row is its place in the report, in the
+ * table of one experiment.
  */
 final class RedisLoadRunner {
+  /** How long a trial's load runs before measuring begins. */
   private static final double LEAD_IN_SECONDS = 0.3;
+
   private static final double WARM_UP_SLICE_SECONDS = 3;
 
   /** The warm-up time for Valkey and Kvrocks, where only the client needs JIT compilation. */

@@ -5,12 +5,13 @@ import java.util.List;
 
 /**
  * The workloads of {@code bench/run redis} that {@code --only} can select; the package
- * documentation describes them. {@code _TWO} means through two balancers, and {@code _ALONE} means
- * on a single connection. {@code WAKING} measures the wake-up latency of BLPOP, {@code AGING} a
- * heavily used list, and {@code SIZES} collections of two sizes. {@code BLOCKED} and {@code
- * BLOCKED_CONSUMERS} measure the CPU cost of clients that wait in BLPOP or XREADGROUP. {@code
- * GET_UNCACHED} reads more keys than the balancer caches, {@code GET_STALE} allows stale reads, and
- * {@code STREAM_PENDING} uses a stream with many unacknowledged entries.
+ * documentation describes them. {@code BULLMQ} passes jobs through that Redis-based queue library.
+ * {@code HTTP_} means the equivalent request to the HTTP API, {@code _TWO} means through two
+ * balancers, and {@code _ALONE} means on a single connection. {@code WAKING} measures the wake-up
+ * latency of BLPOP, {@code AGING} a heavily used list, and {@code SIZES} collections of two sizes.
+ * {@code BLOCKED} and {@code BLOCKED_CONSUMERS} measure the CPU cost of clients that wait in BLPOP
+ * or XREADGROUP. {@code GET_UNCACHED} reads more keys than the balancer caches, {@code GET_STALE}
+ * allows stale reads, and {@code STREAM_PENDING} uses a stream with many unacknowledged entries.
  */
 enum RedisPart {
   SET,
@@ -40,6 +41,7 @@ enum RedisPart {
   GET_STALE,
   BULLMQ_TWO;
 
+  /** Returns whether this workload runs without {@code --only}. */
   boolean isDefault() {
     return compareTo(FAILOVER) <= 0;
   }

@@ -22,6 +22,7 @@ import org.HdrHistogram.Histogram;
  */
 record StreamQueueLoad(int port, String stream, boolean waitAof) implements RedisLoad.Generator {
 
+  /** A payload of the same size as in the benchmark of list-based queues. */
   private static final String PAYLOAD = "0".repeat(QueueAging.ELEMENT_BYTES);
 
   /**
@@ -57,6 +58,9 @@ record StreamQueueLoad(int port, String stream, boolean waitAof) implements Redi
         "XREADGROUP", "GROUP", "workers", consumer, "COUNT", "" + count, "STREAMS", stream, ">");
   }
 
+  /**
+   * Runs the load for {@code leadIn} seconds unmeasured, and then measures it for {@code seconds}.
+   */
   @Override
   public Reading run(double leadIn, double seconds) throws IOException, InterruptedException {
     long fromNanos = System.nanoTime() + (long) (leadIn * 1e9);

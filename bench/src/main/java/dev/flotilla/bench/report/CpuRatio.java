@@ -13,8 +13,9 @@ record CpuRatio(double ratio, double standardError) {
   private static final int MIN_ROUNDS = 5;
 
   /**
-   * Returns the ratio of {@code ours} to {@code theirs}, which have one sample per round
-   * (repetition), or empty if the rounds are too few for a standard error or do not pair up.
+   * Returns the ratio of {@code ours} to {@code theirs}, or empty if the rounds are too few for a
+   * standard error or do not pair up. A round measures each build once, and a sample is one such
+   * measurement.
    */
   static Optional<CpuRatio> of(List<Sample> ours, List<Sample> theirs) {
     int rounds = ours.size();

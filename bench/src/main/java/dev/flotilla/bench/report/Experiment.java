@@ -15,7 +15,9 @@ package dev.flotilla.bench.report;
 public enum Experiment {
   SIZE_WRITES("random writes"),
   SIZE_READS("random reads"),
+  /** Compares the ways of bulk loading with single writes. */
   LOADING("writes"),
+  /** Measures the overhead of many groups on the same nodes. */
   GROUP_WRITES("writes"),
   STREAM_WRITES("writes"),
   STREAM_READS("reads"),
@@ -24,6 +26,7 @@ public enum Experiment {
   OPEN_LOOP("writes at a fixed rate"),
   GRPC_PUTS("writes, etcd's gRPC"),
   GRPC_RANGES("reads, etcd's gRPC"),
+  /** Creates objects through kube-apiserver. */
   KUBERNETES("creates"),
   SHARED_WRITES("writes, Java, shared connection"),
   SHARED_READS("reads, Java, shared connection"),
@@ -36,6 +39,7 @@ public enum Experiment {
   GET_COST("GET, form posts"),
   COMPARED_WRITES("writes"),
   COMPARED_READS("linearizable reads"),
+  /** Measures how throughput grows when groups are added together with new nodes. */
   SCALING("writes, with a CPU limit per node"),
   TRANSFERS("writes at a fixed rate, with leadership transfers"),
   WATCHED_FORMS("form posts to a monitored cluster"),
@@ -56,8 +60,10 @@ public enum Experiment {
   REDIS_STREAMS("entries through XADD, XREADGROUP and XACK"),
   REDIS_WAKING("a write, and a push to a blocked worker, one at a time"),
   REDIS_AGING("pops, one at a time"),
+  /** Measures the disk space that a list still occupies after many pushes and pops. */
   REDIS_DISK("elements that pass through a queue"),
   REDIS_SIZES("writes to one collection"),
+  /** Measures the CPU cost of clients that wait in BLPOP or XREADGROUP. */
   REDIS_BLOCKED("an idle cluster"),
   REDIS_FAILOVER("writes during a failover"),
   SPEED_UP("form writes to a new cluster"),
@@ -68,6 +74,7 @@ public enum Experiment {
   BACKUP_WRITES("form writes during a backup"),
   EXPORTS("keys that are exported or backed up without load"),
   BEYOND_LOADING("keys that are loaded or restored"),
+  /** Measures requests during a backup, a node replacement and the addition of a group. */
   BEYOND_MAINTENANCE("requests at a fixed rate");
 
   private final String title;

@@ -26,8 +26,12 @@ import java.util.function.ToDoubleFunction;
 /**
  * Renders a Markdown table that compares the results of {@code bench/run growth} with their
  * performance targets. That benchmark covers the cost of moves (slot migrations) and backups,
- * scaling with the number of groups, light load and warm-up time. A {@link Spread} is a metric's
- * median and range over the rounds. A {@code BACKUP_BESIDE_} trial is the backup whose speed is the
+ * scaling with the number of groups, light load and warm-up time.
+ *
+ * <p>A {@link Sample} is the result of one trial (measured run). It is labelled with its experiment
+ * (workload), subject (product) and variant (setup), and its details are additional metrics. A
+ * {@link GrowthTrial} names one combination of these labels. A {@link Spread} is a metric's median
+ * and range over the rounds. A {@code BACKUP_BESIDE_} trial is the backup whose speed is the
  * baseline for a move or an export.
  */
 public final class GrowthPage {

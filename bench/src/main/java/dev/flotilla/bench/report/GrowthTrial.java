@@ -39,8 +39,12 @@ public enum GrowthTrial {
   public static final String ESTIMATED_SECONDS_LEFT = "announced after 10 s, s";
   public static final String ACTUAL_SECONDS_LEFT = "left after 10 s, s";
 
+  /** The report's table in which the trial appears. */
   public final Experiment experiment;
+
+  /** The system or setup that the trial measures. */
   public final Subject subject;
+
   public final String title;
 
   GrowthTrial(Experiment experiment, String title) {
@@ -54,8 +58,8 @@ public enum GrowthTrial {
   }
 
   /**
-   * Returns the variant label of an {@link Experiment#SCALING} trial with the given number of
-   * groups under load.
+   * Returns the label that distinguishes the {@link Experiment#SCALING} trial with the given number
+   * of groups under load from the others.
    */
   public static String scalingVariant(int count) {
     return count == 1 ? "one group under load" : count + " groups under load";

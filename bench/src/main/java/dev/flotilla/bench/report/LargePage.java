@@ -32,6 +32,7 @@ public final class LargePage {
         setup.valueBytes(),
         setup.keys() / LargeResult.SIZE_FACTOR,
         setup.keys());
+    // The first argument is the number of text columns, which precede the numeric ones.
     text.table(
         1,
         "phase",
@@ -65,6 +66,7 @@ public final class LargePage {
         / setup.replicas();
   }
 
+  /** Returns the heading. A hard cap means that a cgroup enforced the memory limit. */
   private static String title(Setup setup) {
     return format(
         "%,d keys with `memory` at %,d MiB%s",

@@ -13,8 +13,10 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Renders Markdown tables that compare the results of {@code bench/run redis} with their
- * performance targets. A {@link RedisRow} is a workload, a {@link Subject} is a measured system,
- * and a {@link Spread} is a metric's median and range over repeated runs.
+ * performance targets. A {@link RedisRow} is a workload, and a {@link Subject} is a measured
+ * system. A {@link Sample} is the result of one measurement: its variant names the workload, and
+ * its details are additional metrics. A {@link Spread} is a metric's median and range over the
+ * samples.
  */
 public final class RedisPage {
   private static final boolean AT_LEAST = true;
@@ -80,9 +82,8 @@ public final class RedisPage {
   }
 
   /**
-   * Adds the queue targets. {@code WAKING} is the wake-up of a worker in BLPOP, with a plain SET
-   * ({@code COMMIT}) as its baseline. An old queue is a list through which many elements have
-   * passed.
+   * Adds the queue targets. {@code WAKING} is the wake-up of a worker in BLPOP, and its baseline
+   * {@code COMMIT} is a single SET. An old queue is a list through which many elements have passed.
    */
   private void addQueueRows() {
     addCostRow(

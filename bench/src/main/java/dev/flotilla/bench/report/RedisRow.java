@@ -2,7 +2,8 @@ package dev.flotilla.bench.report;
 
 /**
  * The workloads of {@code bench/run redis}. Each is one row in the report table of its {@link
- * Experiment}. The title describes the workload, and identifies it in stored results.
+ * Experiment}. The title describes the workload, and identifies it in stored results. The "form
+ * posts" are requests to the balancer's HTTP form API, for comparison.
  */
 public enum RedisRow {
   SET(Experiment.REDIS_WRITES, "SET"),
@@ -22,6 +23,7 @@ public enum RedisRow {
   GET_STALE(Experiment.REDIS_READS, "stale GET"),
   GET_STALE_ALONE(Experiment.REDIS_READS, "one stale GET at a time"),
   HTTP_GET(Experiment.REDIS_READS, "form posts"),
+  /** Jobs that pass through a queue of the BullMQ library. */
   JOBS(Experiment.REDIS_JOBS, "one queue"),
   JOBS_TWO(Experiment.REDIS_JOBS, "one queue through two balancers"),
   STREAM(Experiment.REDIS_STREAMS, "one group"),

@@ -163,7 +163,10 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         + (failed ? ", with failures" : "");
   }
 
-  /** Formats the ratio of the two median rates, with the range of the per-round ratios. */
+  /**
+   * Formats the ratio of the two median rates, with the range of the per-round ratios. A round
+   * measures each system once.
+   */
   private static String ratio(List<Sample> samples, List<Sample> baseline) {
     return Spread.ofMedians(samples, baseline, Sample::perSecond).map(Spread::text).orElse("–");
   }

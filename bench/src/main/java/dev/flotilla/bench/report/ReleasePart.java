@@ -17,6 +17,7 @@ public enum ReleasePart {
       "Transactions",
       "transactions --only writes,transfers --rivals etcd --warmup 80 --rounds 5 --seconds 3",
       "transactions"),
+  /** Measures how write throughput grows with the number of groups. */
   SCALE(
       "Groups on dedicated nodes",
       "growth --only scale --warmup 120 --rounds 3 --seconds 5",

@@ -48,7 +48,7 @@ public record ResultFiles(Path root) {
 
   /**
    * Reads a JSON Lines file whose first line describes the run's environment and whose other lines
-   * are samples.
+   * are samples, each the result of one measurement of one system.
    */
   public static StoredRun read(Path file) throws IOException {
     List<String> lines = Files.readAllLines(file);

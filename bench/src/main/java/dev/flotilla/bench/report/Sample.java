@@ -8,6 +8,7 @@ import java.util.Objects;
  * The stored result of one trial (a measured run of one system). The compared systems share one
  * machine, and are measured one at a time.
  *
+ * @param experiment the workload, whose samples form one table of the report
  * @param subject the system or usage pattern that was measured
  * @param round the repetition to which the trial belongs, starting at 1
  * @param perSecond the successful operations per second

@@ -15,9 +15,10 @@ import java.util.stream.Stream;
 
 /**
  * Renders the samples of any benchmark as Markdown tables, and compares the samples of two builds.
- * A sample is the result of one measured run of one system. The compared systems share one machine,
- * and are measured one at a time. A {@link Spread} is a metric's median and range over several
- * samples.
+ * An experiment applies one workload to several systems. A sample is the result of one measured run
+ * of one system, and its details are additional, experiment-specific metrics. The compared systems
+ * share one machine, and are measured one at a time. A {@link Spread} is a metric's median and
+ * range over several samples.
  */
 public final class SampleTables {
   /**
@@ -209,7 +210,8 @@ public final class SampleTables {
 
   /**
    * Formats an experiment-specific metric as its median, with the range if the metric is the
-   * experiment's main result.
+   * experiment's main result. The main results are the warm-up time and the CPU load that {@code
+   * bench/run growth} measures.
    */
   private static String detail(List<Sample> samples, String name) {
     ToDoubleFunction<Sample> metric = sample -> sample.detail(name);

@@ -169,6 +169,10 @@ record SpeedTarget(
     return experiment == Experiment.OPEN_LOOP || experiment == Experiment.TXN_LATENCY;
   }
 
+  /**
+   * Returns the ratio from a run's samples, each of which is one measurement of one subject under
+   * the experiment's workload.
+   */
   Optional<Spread> result(StoredRun run) {
     return run.ratio(
         experiment,

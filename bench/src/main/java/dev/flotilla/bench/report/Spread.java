@@ -6,7 +6,10 @@ import java.util.Optional;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.DoubleStream;
 
-/** The median, minimum and maximum of a metric over the rounds (repetitions) of a benchmark. */
+/**
+ * The median, minimum and maximum of a metric over the rounds (repetitions) of a benchmark. A
+ * {@link Sample} is one system's result in one round.
+ */
 public record Spread(double median, double lowest, double highest) {
 
   /** Returns the spread of the values, or empty if there are none. */

@@ -10,9 +10,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Holds the results of a benchmark run, all from one commit. Each sample is one measured run of one
- * subject (a system or usage pattern), and a {@link Spread} is a metric's median and range over
- * such samples.
+ * Holds the results of a benchmark run, all from one commit. An experiment applies one workload to
+ * several subjects (systems or usage patterns). Each sample is one measured run of one subject, and
+ * a {@link Spread} is a metric's median and range over such samples.
  */
 public record StoredRun(Conditions conditions, List<Sample> samples) {
   /** The placeholder for a benchmark that has never run. */
@@ -75,7 +75,7 @@ public record StoredRun(Conditions conditions, List<Sample> samples) {
 
   /**
    * Returns an experiment's undisturbed samples, grouped by row label in the order in which the
-   * labels first appear.
+   * labels first appear. A row label names the subject and its configuration in the report.
    */
   Map<String, List<Sample>> byRowLabel(Experiment experiment) {
     return samples.stream()

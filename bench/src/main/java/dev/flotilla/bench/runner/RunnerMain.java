@@ -44,7 +44,8 @@ public final class RunnerMain {
     // Without a subcommand, the performance targets are measured. "Large" measures one large group,
     // "beyond" a data set larger than memory, "compare" similar databases, "moves" slot migration,
     // "growth" background work and scalability, "scale" throughput by number of groups, "transfer"
-    // leadership transfers, and "migration" data import from Redis.
+    // leadership transfers, and "migration" data import from Redis. "Release" runs the benchmarks
+    // that the README quotes.
     return new CommandLine(new TargetsBenchmark(workspace))
         .addSubcommand(
             new ReleaseCommand(workspace.root(), ReleaseCommand.scriptRunner(workspace.root())))

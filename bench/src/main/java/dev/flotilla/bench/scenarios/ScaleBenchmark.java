@@ -29,7 +29,8 @@ import tools.jackson.databind.JsonNode;
  * many.
  *
  * <p>A {@link Candidate} is a cluster and a load to measure. {@link Scale} holds the size of any
- * benchmark's run, such as its number of rounds.
+ * benchmark's run, such as its number of rounds. {@link Builds} are the Flotilla checkouts under
+ * test, each with a {@link Testbed} that runs its servers.
  */
 @Command(
     name = "scale",

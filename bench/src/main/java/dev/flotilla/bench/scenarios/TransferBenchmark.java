@@ -32,7 +32,8 @@ import picocli.CommandLine.Option;
  * a fixed rate, with and without leadership transfers.
  *
  * <p>Each of the two setups is a {@link Candidate}, and a {@link Reading} is the result of
- * measuring it once. {@link Scale} holds the size of a run.
+ * measuring it once. {@link Scale} holds the size of a run, and {@link Builds} are the Flotilla
+ * versions to measure.
  */
 @Command(
     name = "transfer",

@@ -70,6 +70,7 @@ public abstract sealed class CompetitorServers implements ServerStarter {
 
     @Override
     public String version(BenchEnvironment environment) throws IOException, InterruptedException {
+      // The first argument is the Debian package to suggest if the program is missing.
       return Loopback.firstOutputLine("etcd-server", "etcd", "--version")
           .replace("etcd Version: ", "");
     }

@@ -29,7 +29,8 @@ public final class Machine {
    * changes.
    */
   public static String commit(Path root) throws IOException, InterruptedException {
-    // Runs git. The first argument is the system package to suggest if the program is missing.
+    // Runs git as a local process. The first argument is the system package to suggest if the
+    // program is missing.
     String commit =
         Loopback.firstOutputLine(
             "git", "git", "-C", root.toString(), "rev-parse", "--short=8", "HEAD");

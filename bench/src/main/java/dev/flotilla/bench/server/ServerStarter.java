@@ -27,7 +27,7 @@ public interface ServerStarter {
 
   /**
    * Captures the state that suspending the servers may change, such as leadership, and returns the
-   * action that restores it.
+   * action that restores it. A system's processes are suspended while another system is measured.
    */
   default ResumeAction beforePause(Servers servers) {
     return () -> true;

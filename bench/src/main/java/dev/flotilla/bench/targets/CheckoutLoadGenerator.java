@@ -37,6 +37,9 @@ record CheckoutLoadGenerator(
     return seconds -> run(mix, "--no-load", scale.shortenIfQuick(LEAD_IN_SECONDS), seconds);
   }
 
+  /**
+   * Runs a workload (a mix of operation types), and returns its measured throughput and latencies.
+   */
   private Reading run(Mix mix, String preloadOption, int leadInSeconds, int seconds)
       throws IOException, InterruptedException {
     List<String> command =

@@ -14,9 +14,12 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * The benchmark part that measures the CPU time per SET and per GET, sent as HTTP form posts
- * through a balancer to three nodes. The part is meant for comparing two builds, so it uses many
- * short trials.
+ * The benchmark that measures the CPU time per SET and per GET, sent by the load generator wrk as
+ * HTTP form posts through a balancer to three nodes. It is meant for comparing two builds, so it
+ * uses many short trials. A {@link Candidate} is a system together with the load to measure on it.
+ *
+ * @param testbed supplies the running servers
+ * @param scale the number of rounds (repetitions), and whether the run is only a quick smoke test
  */
 record CostPart(Testbed testbed, TrialRunner runner, Scale scale) {
   private static final int TRIAL_SECONDS = 4;

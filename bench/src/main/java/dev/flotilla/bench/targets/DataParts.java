@@ -22,12 +22,12 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The benchmarks that use millions of keys: how the data size affects throughput, and how fast bulk
- * loading is compared with single writes (HTTP form posts). The numbers passed to the runner are
- * the lengths of warm-ups and trials in seconds, or 0 for a fixed amount of work. A {@link Reading}
- * is the result of one trial, and a quick run is a smoke test. Each named warm-up runs once per
- * cluster. The small data set is on the default cluster, {@code Kind.FLOTILLA}. Checked reads
- * verify their responses.
+ * The parts of the benchmark suite that use millions of keys: how the data size affects throughput,
+ * and how fast bulk loading is compared with single writes (HTTP form posts). The numbers passed to
+ * the runner are the lengths of warm-ups and trials in seconds, or 0 for a fixed amount of work. A
+ * {@link Reading} is the result of one trial, and a quick run is a smoke test. Each named warm-up
+ * runs once per cluster. The small data set is on the default cluster, {@code Kind.FLOTILLA}.
+ * Checked reads verify their responses.
  */
 record DataParts(Testbed testbed, TrialRunner runner, Scale scale) {
   private static final int SMALL_KEYS = 300_000;

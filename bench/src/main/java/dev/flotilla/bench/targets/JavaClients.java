@@ -15,6 +15,10 @@ import java.io.IOException;
 
 /**
  * Provides one Java load generator per benchmarked system, which all parts of the benchmark share.
+ * A {@link Reading.Generator} runs a load for a given time, and returns its throughput and latency.
+ *
+ * @param testbed starts and owns the systems' processes
+ * @param scale the size of the run; a quick run is a smoke test with fewer keys
  */
 record JavaClients(Testbed testbed, Scale scale) {
   private static final String RHEAKV_DRIVERS = "dev.flotilla.bench.compare.rheakv.RheaKvDrivers";

@@ -23,8 +23,10 @@ import java.util.List;
 /**
  * The benchmarks that use the Java client's native gRPC stream. They compare many groups with one,
  * this build with a baseline commit, and Flotilla with etcd and RheaKV. The numbers passed to the
- * runner are the durations of warm-ups and trials, in seconds. A {@link Kind} identifies a set of
- * servers, and a {@link Subject} labels a result.
+ * runner are the durations of warm-ups and trials, in seconds.
+ *
+ * <p>A {@link Kind} identifies a set of servers. A {@link Candidate} combines them with a load and
+ * a {@link Subject}, which labels the results. Each trial of a candidate yields a {@link Sample}.
  *
  * @param scale the size of the run; a quick run is a shortened smoke test
  */
@@ -77,6 +79,10 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
     runner.store(Experiment.GROUP_WRITES, samples);
   }
 
+  /**
+   * Measures each Git checkout with its own load generator, because the current client cannot talk
+   * to the baseline's nodes.
+   */
   void measureAgainstBaseline() throws IOException, InterruptedException {
     Deployment current = testbed.get(Kind.FLOTILLA);
     Deployment baseline = testbed.get(Kind.BASELINE);

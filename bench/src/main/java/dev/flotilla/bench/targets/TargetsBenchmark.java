@@ -27,7 +27,9 @@ import picocli.CommandLine.Option;
 
 /**
  * The default command of {@code bench/run}, which measures the HTTP API, the etcd API and the Java
- * client against the project's performance targets.
+ * client against the project's performance targets. A {@link Scale} is the size of a run, a {@link
+ * Testbed} manages the measured systems' processes, and a {@link TrialRunner} takes and stores the
+ * measurements.
  */
 @Command(
     name = "bench/run",

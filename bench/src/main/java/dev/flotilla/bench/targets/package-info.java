@@ -8,8 +8,8 @@
  * core. The parts share one Flotilla cluster, so in later parts that cluster has run for longer
  * than the competing systems. With fewer than four cores Flotilla's JVMs inline less, which
  * shortens the warm-up and makes warm code slightly slower; {@code
- * FLOTILLA_JAVA_OPTS=-XX:InlineSmallCode=2500} undoes that. RheaKV's servers have a heap of 512
- * MiB.
+ * FLOTILLA_JAVA_OPTS=-XX:InlineSmallCode=2500} undoes that. The servers of one competitor,
+ * SOFAJRaft's key-value store RheaKV, have a heap of 512 MiB.
  */
 @NullMarked
 package dev.flotilla.bench.targets;

@@ -58,7 +58,8 @@ public record ArchiveProcess(
     Files.readAllLines(processes.logFile(NAME)).stream()
         .filter(line -> line.contains("gap") || line.contains("failed"))
         .forEach(line -> testbed.log.print("%s", line));
-    // Taking a one-off backup makes the nodes stop retaining their logs for the service.
+    // The nodes retain their logs in case the service restarts. A one-off backup to the same
+    // directory takes the service's place, and so ends that retention.
     cluster.processes.run(
         "backup",
         testbed.command(cluster, "backup", "create", target.toString()),

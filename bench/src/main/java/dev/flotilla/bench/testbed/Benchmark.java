@@ -140,7 +140,11 @@ public abstract class Benchmark implements Callable<Integer> {
     return builds;
   }
 
-  /** Returns a build's initial results, which describe the environment and have no samples yet. */
+  /**
+   * Returns a build's initial results, which describe the environment and have no measurements yet.
+   *
+   * @param testbed starts and stops the systems that are measured for this build
+   */
   protected StoredRun initialResults(Testbed testbed) throws IOException, InterruptedException {
     Map<String, String> versions = new TreeMap<>();
     for (Map.Entry<String, ServerStarter> program : comparedSystems().entrySet()) {

@@ -49,6 +49,8 @@ public final class Builds implements AutoCloseable {
   }
 
   private final List<Build> all;
+
+  /** The number of rounds, and whether the run is only a quick smoke test. */
   private final Scale scale;
 
   Builds(List<Build> all, Scale scale) {

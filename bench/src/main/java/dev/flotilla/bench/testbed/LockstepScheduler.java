@@ -3,9 +3,9 @@ package dev.flotilla.bench.testbed;
 import java.util.Arrays;
 
 /**
- * Runs the benchmark threads of several builds in lockstep. Only one thread runs at a time, no
- * thread begins a step before all have finished the previous step, and the build that goes first
- * rotates from step to step.
+ * Runs the benchmark threads of several builds (the versions of Flotilla that are compared) in
+ * lockstep. Only one thread runs at a time, no thread begins a step before all have finished the
+ * previous step, and the build that goes first rotates from step to step.
  */
 final class LockstepScheduler {
   private static final long FINISHED = Long.MAX_VALUE;

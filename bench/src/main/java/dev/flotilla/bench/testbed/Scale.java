@@ -16,10 +16,12 @@ public record Scale(int rounds, boolean quick) {
 
   private static final int QUICK_DIVISOR = 50;
 
+  /** Returns the seconds to use for a phase that lasts {@code full} seconds in a full run. */
   public int shortenIfQuick(int full) {
     return quick ? 2 : full;
   }
 
+  /** Returns the count, as of keys, to use in place of a full run's. */
   public int reduceIfQuick(int full) {
     return quick ? Math.ceilDiv(full, QUICK_DIVISOR) : full;
   }

@@ -16,10 +16,13 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * Runs the trials of one Flotilla build and stores their samples. A trial is one measured run of
- * one candidate (a system and a load), and a round gives each candidate one trial. All other
- * systems on the machine are paused during a trial, and only then. If several builds are compared,
- * their rounds are interleaved.
+ * Runs the trials of one Flotilla build and stores their results. An experiment compares several
+ * candidates, each a system with a load. A trial is one measured run of one candidate, and a round
+ * gives each candidate one trial. A trial's result is a sample, which combines the load generator's
+ * {@link Reading} with the servers' resource usage.
+ *
+ * <p>A {@link Deployment} is a running system. All other systems on the machine are paused during a
+ * trial, and only then. If several builds are compared, their rounds are interleaved.
  */
 public final class TrialRunner {
   /**

@@ -31,6 +31,10 @@ record WarmUp(LongSupplier compilerNanos) {
    */
   record Result(double seconds, double perSecond, double compilerCores) {}
 
+  /**
+   * Returns a warm-up that observes the given processes through {@code proc}, the path of {@code
+   * /proc}.
+   */
   static WarmUp of(Path proc, List<Long> pids) {
     return new WarmUp(() -> ThreadCpu.nanos(proc, pids, "C2 Compiler"));
   }

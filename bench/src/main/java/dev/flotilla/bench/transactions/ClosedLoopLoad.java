@@ -40,8 +40,8 @@ record ClosedLoopLoad(
   }
 
   /**
-   * Returns a load of bank transfers. Each transfer runs on a virtual thread, as with {@code
-   * FlotillaClient.transactAsync}.
+   * Returns a load of bank transfers between the accounts that {@code book} lists. Each transfer
+   * runs on a virtual thread, as with {@code FlotillaClient.transactAsync}.
    */
   static ClosedLoopLoad ofTransfers(AccountStore store, AccountBook book, int clients, RunLog log) {
     Sender sender =

@@ -47,6 +47,10 @@ record FlotillaAccounts(FlotillaClient client, Deployment cluster) implements Ac
     return Long.parseLong(value.text());
   }
 
+  /**
+   * Resumes the servers, which are paused while another system is measured, and waits until they
+   * are ready.
+   */
   @Override
   public void awaitServers() throws IOException, InterruptedException {
     cluster.resume();

@@ -25,7 +25,10 @@ final class FlotillaLoads implements AutoCloseable {
   /** A workload, and the label ({@code subject}) under which its results are reported. */
   record Load(Subject subject, ClosedLoopLoad loop) {}
 
+  /** Ten bank accounts (keys that hold balances), so few that transfers between them conflict. */
   final AccountBook contendedAccounts = AccountBook.of("contended-", 10);
+
+  /** Accesses bank accounts in the cluster, and owns the client. */
   final FlotillaAccounts store;
 
   private final Dataset data;
@@ -66,6 +69,10 @@ final class FlotillaLoads implements AutoCloseable {
         load(Subject.TWO_GROUPS, Scale.CLIENTS, random -> gets(pairs.inTwoGroups(random))));
   }
 
+  /**
+   * Returns loads of transfers, each a transaction that decrements one account and increments
+   * another.
+   */
   List<Load> contendedIncrements(Duration timeout) {
     FlotillaClient client = store.client().withTimeout(timeout);
     return List.of(

@@ -64,6 +64,7 @@ record MongoStarter(String mongod) implements ServerStarter {
         command(Path.of(mongod).resolveSibling("mongos").toString(), addresses.getFirst());
     router.add("--configdb=" + REPLICA_SETS.getFirst() + "/" + addresses.get(1));
     pids.add(processes.start("router", router, Map.of()).pid());
+    // The empty string is the cluster id.
     return new Servers("", addresses, pids);
   }
 
@@ -84,8 +85,9 @@ record MongoStarter(String mongod) implements ServerStarter {
   }
 
   /**
-   * Loads and connects the MongoDB client. The driver has no dependencies that could conflict, so
-   * it runs in this JVM like the other clients.
+   * Loads and connects the MongoDB client, which implements the bank transfer benchmark's
+   * operations ({@link AccountStore}). The driver has no dependencies that could conflict, so it
+   * runs in this JVM like the other clients.
    */
   static AccountStore connect(BenchEnvironment environment, Servers servers) throws IOException {
     Path target = environment.buildDirectoryOf(PROJECT);

@@ -37,8 +37,9 @@ import picocli.CommandLine.Option;
  * The {@code bench/run transactions} command, which measures transactions against single-key
  * requests and against etcd and MongoDB, and compares the results with their performance targets.
  * Each part is an {@link Experiment} (one table of the report), in which every {@link Candidate} (a
- * workload and its servers, labelled by a {@link Subject}) is measured once per round. {@link
- * Scale} is the size of the run, and {@link Builds} are the Flotilla versions to measure.
+ * workload and its servers, labelled by a {@link Subject}) is measured once per round, which yields
+ * a {@link Sample}. {@link Scale} is the size of the run, and {@link Builds} are the Flotilla
+ * versions to measure.
  */
 @Command(
     name = "transactions",
@@ -168,6 +169,7 @@ public final class TransactionsBenchmark extends Benchmark {
   private void measureParts(Testbed testbed, TrialRunner runner)
       throws IOException, InterruptedException {
     Deployment cluster = testbed.startFlotilla("--groups=3", "--nodes=" + nodes);
+    // The bank accounts between which the transfers move money.
     AccountBook book = AccountBook.of("account-", keys);
     try (FlotillaLoads flotilla = new FlotillaLoads(cluster, keys, testbed.log)) {
       flotilla.contendedAccounts.createIn(flotilla.store);

@@ -15,8 +15,9 @@ import java.util.List;
 
 /**
  * Runs the same bank transfer workload on several systems. Only the system being measured runs; the
- * processes of the others are paused. A {@link Subject} names a system in the report, and a {@link
- * Candidate} is the input of one trial (measured run).
+ * processes of the others are paused. A {@link Subject} names a system in the report, a {@link
+ * Candidate} is the input of one trial (measured run), and a {@link Sample} is its result. Each
+ * round has one trial per system.
  */
 final class TransferComparison implements AutoCloseable {
   /**
@@ -28,7 +29,9 @@ final class TransferComparison implements AutoCloseable {
   private record Competitor(
       Subject subject, Deployment servers, AccountStore store, ClosedLoopLoad load) {}
 
+  /** The bank accounts between which money is transferred. */
   private final AccountBook book;
+
   private final TrialRunner runner;
   private final Timing timing;
   private final RunLog log;

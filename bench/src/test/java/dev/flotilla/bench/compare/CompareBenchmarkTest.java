@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 import picocli.CommandLine.ExitCode;
 
-/** Real processes: a client JVM, and a server that does nothing but be there. */
+/** Tests the comparison benchmark with real processes: a client JVM and an idle dummy server. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("slow")
 final class CompareBenchmarkTest {

@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** Threads of the client only queue; the polling thread delivers. */
+/** Tests that client threads only enqueue responses, and that the polling thread delivers them. */
 final class CallbackDriverTest implements Driver.Listener {
 
   private static final long LONG_NANOS = 60_000_000_000L;

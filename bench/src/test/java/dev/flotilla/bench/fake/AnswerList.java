@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Remembers what a driver answers. */
+/** Records the responses that a driver reports. */
 public final class AnswerList implements Driver.Listener {
 
   private static final long WAIT_NANOS = 1_000_000_000L;
@@ -29,7 +29,7 @@ public final class AnswerList implements Driver.Listener {
     }
   }
 
-  /** Polls until so many operations were answered, one way or the other. */
+  /** Polls until the given number of operations have succeeded or failed. */
   public void await(Driver driver, int answers) throws IOException {
     while (succeeded.size() + failed.size() < answers) {
       driver.poll(WAIT_NANOS, this);

@@ -11,13 +11,14 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * {@code POST /request} over a map. Tests put an interceptor in front of it to make it fail or lie.
+ * A fake {@code POST /request} endpoint, backed by a map. Tests install an interceptor to inject
+ * failures or wrong responses.
  */
 public final class FakeFormService implements AutoCloseable {
 
   private static final String DONE = "{\"response\":\"\",\"error_code\":\"SUCCESS\"}";
 
-  /** Decides what becomes of a request; by default the service's own answer. */
+  /** Decides the reaction to a request. The default calls {@link FakeFormService#serve}. */
   @FunctionalInterface
   public interface Interceptor {
     Reaction around(Request request, FakeFormService service);
@@ -50,7 +51,7 @@ public final class FakeFormService implements AutoCloseable {
     return data.size();
   }
 
-  /** The right answer, with its effect. */
+  /** Executes the request and returns the correct response. */
   public synchronized Reaction serve(Request request) {
     String[] parts = request.field("request").split("\\|", 3);
     String key = parts[1];

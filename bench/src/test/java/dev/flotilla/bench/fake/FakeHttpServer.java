@@ -17,7 +17,7 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** A keep-alive HTTP server on loopback whose every answer byte is the test's. */
+/** A keep-alive HTTP server on loopback. The test controls every byte of each response. */
 public final class FakeHttpServer implements AutoCloseable {
 
   /** What the server does with a request. */

@@ -11,7 +11,7 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Consumer;
 
-/** A system without servers: a map in the client's own process, which answers at once. */
+/** A fake system under test: an in-process map that responds immediately. */
 public final class InMemoryDrivers implements SystemDrivers, CallbackDriver.Client {
 
   public final Map<ByteBuffer, byte[]> store = new ConcurrentHashMap<>();

@@ -30,7 +30,8 @@ class DistributionTest {
     int draws = 200_000;
     int[] seen = counts(Distribution.ZIPFIAN, 10_000, draws);
     int hottest = Distribution.scrambled(0, 10_000);
-    // One in 26.469 draws is the first of ten billion; a few of the others fall on the same key.
+    // The top rank out of ten billion has a probability of 1/26.469. A few other ranks map to the
+    // same key.
     assertThat(seen[hottest] / (double) draws).isCloseTo(1 / 26.469, within(0.003));
     assertThat(Arrays.stream(seen).max().orElseThrow()).isEqualTo(seen[hottest]);
   }

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import org.HdrHistogram.Histogram;
 import org.junit.jupiter.api.Test;
 
-/** On a clock that only moves when the loop waits. */
+/** Uses a simulated clock that advances only when the loop waits. */
 class LoadLoopTest {
 
   private static final long MILLIS = 1_000_000L;
@@ -129,7 +129,7 @@ class LoadLoopTest {
 
   @Test
   void moreThanTheDatabaseCanDoShowsAsABacklogThatStaysFull() throws IOException {
-    // Two clients and a millisecond each are 2,000 a second.
+    // Two clients at 1 ms per operation complete 2,000 operations per second.
     run(new StallingDriver(2, 0, 0), fixed(3_000, 50), 10 * SECONDS);
     assertThat(stats.dropped()).isCloseTo(10_000L, within(100L));
     assertThat(stats.backlogSize()).isCloseTo(50L, within(3L));
@@ -149,7 +149,7 @@ class LoadLoopTest {
     }
     double mean = sum / count;
     assertThat(mean).isCloseTo(1_000, within(20.0));
-    // Of the exponential law the standard deviation is the mean.
+    // The standard deviation of an exponential distribution equals its mean.
     assertThat(Math.sqrt(squares / count - mean * mean)).isCloseTo(1_000, within(30.0));
   }
 }

@@ -100,7 +100,7 @@ class LoadRunTest {
       requests.incrementAndGet();
       return FakeFormService.refuse(503, "NO_LEADER", "not_applied");
     });
-    // Time is up when a key is tried again, so after the first refusal.
+    // The clock jumps past the timeout at the first retry, so a refusal has been recorded by then.
     LoadRun hasty =
         new LoadRun(
             ticks::add, () -> System.nanoTime() + (requests.get() > 200 ? 60_000 * MILLIS : 0));

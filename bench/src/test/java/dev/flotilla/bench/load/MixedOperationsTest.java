@@ -24,7 +24,7 @@ class MixedOperationsTest {
     return OperationSource.mixed(mix, mix.distribution(), data, 1).create(0, 1);
   }
 
-  /** Carries an operation out, with what follows it, and returns the last. */
+  /** Completes an operation and its follow-up operations, and returns the last one. */
   private static LoadOperation finish(OperationSource workload, LoadOperation first) {
     LoadOperation last = first;
     for (LoadOperation more = workload.onSuccess(0, CheckedAnswer.succeeded(0, 5));
@@ -136,7 +136,8 @@ class MixedOperationsTest {
       workload.next(0);
       writes += workload.onSuccess(0, CheckedAnswer.succeeded(0, 1)) == null ? 0 : 1;
     }
-    // Were the failed ones remembered, three quarters of the reads would be followed by a write.
+    // If failed read-modify-writes stayed pending, three quarters of the reads would be followed by
+    // a write.
     assertThat(writes / 2_000.0).isCloseTo(0.5, within(0.05));
   }
 

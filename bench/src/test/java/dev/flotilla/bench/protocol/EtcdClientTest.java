@@ -165,7 +165,7 @@ final class EtcdClientTest {
     return text.getBytes(UTF_8);
   }
 
-  /** A map with etcd's face. */
+  /** A fake of etcd's KV service, backed by a map. */
   private static final class FakeEtcd extends KVGrpc.KVImplBase {
     static final long REVISION = 7;
     private static final List<String> LIST = List.of("list-1", "list-2", "list-3");

@@ -15,7 +15,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** What is sent for each operation, and which answers are right. */
+/** Tests how the benchmark encodes HTTP requests and validates the responses. */
 class HttpProtocolsTest {
 
   private static final String DONE = "{\"response\":\"\",\"error_code\":\"SUCCESS\"}";

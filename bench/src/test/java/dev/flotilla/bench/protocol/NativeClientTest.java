@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** How answers of the database's own client are checked. */
+/** Tests how the benchmark validates the responses of Flotilla's native client. */
 class NativeClientTest {
 
   private static final LoadOperation SET = new LoadOperation.Set(bytes("k"), bytes("v"));

@@ -12,7 +12,7 @@ import io.netty.channel.embedded.EmbeddedChannel;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What Redis is sent, and how its answers are read. */
+/** Tests how the benchmark encodes Redis commands and validates the replies. */
 final class RespProtocolTest {
 
   private static final LoadOperation SET = new LoadOperation.Set(bytes("key"), bytes("value"));

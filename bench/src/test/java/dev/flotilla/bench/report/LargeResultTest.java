@@ -47,7 +47,10 @@ final class LargeResultTest {
         .containsIgnoringWhitespaces("This run misses it: the run ended early");
   }
 
-  /** Each phase takes one second at the tenth, and the given time at the full size. */
+  /**
+   * Returns a result in which each phase takes one second with a tenth of the keys, and the given
+   * time with all keys.
+   */
   private static LargeResult result(double seconds, long nodeMib, long balancerMib) {
     List<Step> steps = new ArrayList<>();
     for (Phase phase : Phase.values()) {

@@ -45,7 +45,7 @@ final class ResultFilesTest {
 
   @Test
   void aRatioIsTheMedianOfEachRoundsRatio() {
-    // The ratio of the medians would be 4, and miss.
+    // The ratio of the medians would be 4, which misses the target.
     String page =
         page(
             against(
@@ -224,12 +224,15 @@ final class ResultFilesTest {
         .hasMessageContaining("odd.jsonl");
   }
 
-  /** What the run prints. */
+  /** Returns the report that the run prints. */
   private static String page(StoredRun run) {
     return SampleTables.section(run) + TargetsPage.targets(run);
   }
 
-  /** Each figure stands for both the rate and the latency of a round. */
+  /**
+   * Builds a run of Flotilla against etcd. Each number is used as both the rate and the latency of
+   * a round.
+   */
   private static StoredRun against(
       Experiment experiment, long failures, double[] ours, double[] etcd) {
     List<Sample> samples = new ArrayList<>();

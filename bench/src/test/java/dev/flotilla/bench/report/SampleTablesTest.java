@@ -60,7 +60,7 @@ final class SampleTablesTest {
 
   @Test
   void twoBuildsAreComparedRoundByRound() {
-    // The ratio of the medians of the processor time would be 1.5.
+    // The ratio of the median CPU times would be 1.5.
     StoredRun ours =
         run(
             "new",

@@ -34,7 +34,7 @@ final class ProcessesTest {
       await().until(() -> shell.descendants().findAny().isPresent());
       children = shell.descendants().toList();
       assertThat(Files.readString(folder.resolve("pids"))).isEqualTo(shell.pid() + "\n");
-      // A shell that is ended leaves its child; the child is what must not stay.
+      // Killing only the shell would orphan its child, which must be killed too.
       children.forEach(child -> assertThat(child.isAlive()).isTrue());
     }
     assertThat(shell.isAlive()).isFalse();

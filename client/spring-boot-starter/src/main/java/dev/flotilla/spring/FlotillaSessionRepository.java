@@ -75,6 +75,10 @@ public final class FlotillaSessionRepository implements SessionRepository<Flotil
     throw new IllegalStateException("a session changes too often");
   }
 
+  /**
+   * Writes the session, or returns false on a conflict. The session's stored id is null before the
+   * first save, and differs from its current id after an id change.
+   */
   private boolean trySave(FlotillaSession session) {
     String storedId = session.storedId();
     Request.Put put = putRequest(session);

@@ -19,9 +19,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gRPC connections to all nodes. Each node has one multiplexed stream for ordinary requests,
- * and a second connection for large responses. Nodes are added and removed as the groups' members
- * change.
+ * The gRPC connections to all nodes. Each node has one multiplexed stream for requests with small
+ * responses, and a second connection for large responses. Nodes are added and removed as the
+ * groups' members change.
  */
 public final class GrpcConnections implements NodeConnections {
   private static final Logger log = LoggerFactory.getLogger(GrpcConnections.class);

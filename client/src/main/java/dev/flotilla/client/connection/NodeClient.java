@@ -244,6 +244,9 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     return future;
   }
 
+  /**
+   * Sends a query. A stale read waits until the replica has applied the log up to {@code minIndex}.
+   */
   @Override
   public void query(
       int group,

@@ -20,15 +20,16 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A local shared/exclusive lock table that keeps the two-phase commit attempts of one client or
- * balancer from conflicting in the cluster, which would cost extra commits and back-off. An attempt
- * holds the keys that it locks in the prepare phase exclusively. The keys of the primary group (the
- * one that stores the commit decision), which the Commit request writes without locking them, are
- * held in shared mode. An attempt acquires all its keys atomically, and never before an older
- * transaction that waits for one of them, so there is no starvation or deadlock.
+ * A local shared/exclusive lock table that keeps the attempts (single tries at a two-phase commit)
+ * of one client or balancer from conflicting in the cluster, which would cost extra commits and
+ * back-off. An attempt holds the keys that it locks in the prepare phase exclusively. The keys of
+ * the primary group (the one that stores the commit decision), which the Commit request writes
+ * without locking them, are held in shared mode. An attempt acquires all its keys atomically, and
+ * never before an older transaction that waits for one of them, so there is no starvation or
+ * deadlock.
  *
- * <p>A client has a second queue, for the attempts of its optimistic transactions ({@code
- * FlotillaClient.transact}).
+ * <p>A client uses a second instance to order the attempts of its optimistic read-then-write
+ * transactions ({@code FlotillaClient.transact}).
  *
  * <p>Correctness does not depend on the queue. Thread-safe; the monitor is never held during calls
  * to other objects.
@@ -49,6 +50,8 @@ public final class AttemptQueue {
   // Guarded by this, as are the fields of the key queues and tickets.
   private final Map<ByteString, KeyQueue> queues = new HashMap<>();
   private final Queue<Ticket> granted = new ArrayDeque<>();
+
+  /** Whether a thread is draining {@link #granted} in {@link #startGranted}. */
   private boolean starting;
 
   public AttemptQueue(RouterEnvironment.Timer timer) {

@@ -60,6 +60,7 @@ public final class Coordinator implements TxnService {
   /** Orders this coordinator's transactions that share keys. */
   final AttemptQueue queue;
 
+  /** Sends the steps that release locks and delete commit decisions. */
   final LockCleanup lockCleanup;
 
   /** The commit decisions that are no longer needed and await deletion. */
@@ -115,9 +116,9 @@ public final class Coordinator implements TxnService {
   }
 
   /**
-   * Releases a caller's reservations (advisory locks that keep an optimistic transaction from
-   * starving, "claims" on the wire), with one empty snapshot read for each part (one group's share
-   * of the keys). The responses are ignored, because reservations soon expire anyway.
+   * Releases a caller's reservations, the advisory locks ("claims" on the wire) that keep an
+   * optimistic transaction from starving. The plan has one part per group, and each group is sent
+   * an empty snapshot read. The responses are ignored, because reservations soon expire anyway.
    */
   private CompletableFuture<KvAnswer> releaseReservations(TxnPlan plan, long timeoutNanos) {
     Snapshot.Builder end = plan.withReservation(Snapshot.newBuilder().setEndsClaims(true));

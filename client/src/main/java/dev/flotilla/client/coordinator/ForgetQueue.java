@@ -32,6 +32,7 @@ final class ForgetQueue {
     this.timer = timer;
   }
 
+  /** Queues the decision of an attempt (one try of a transaction) for deletion. */
   void add(Attempt attempt) {
     boolean first;
     synchronized (this) {

@@ -34,8 +34,9 @@ record LockCleanup(StepRouter router) {
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * Releases an attempt's locks in the listed slots. A lock's writes are applied if its entry has
-   * the lock number that the prepare phase returned, and are otherwise rolled back.
+   * Releases an attempt's locks in the listed slots. The prepare phase has returned a number that
+   * identifies each lock. A {@link SlotLock} with that number applies the lock's writes, and one
+   * with any other number rolls them back.
    */
   CompletableFuture<Boolean> resolve(Attempt attempt, List<SlotLock> locks, long timeoutNanos) {
     Function<List<SlotLock>, Command.Builder> resolve =
@@ -92,7 +93,8 @@ record LockCleanup(StepRouter router) {
     }
 
     private CompletableFuture<Boolean> sendToOwner(List<T> items) {
-      // Any of the slots routes the request, and the response is small.
+      // One group owns all the slots, so the first can route the request. The argument false
+      // declares that the response is small.
       StepRequest step =
           StepRequest.of(command.apply(items), slotOf.applyAsInt(items.getFirst()), false);
       return router

@@ -33,6 +33,8 @@ final class PerGroupRead {
   private record PendingRead(TxnPart part, int valueBytes) {}
 
   private final StepRouter router;
+
+  /** The operations and options of the whole read. */
   private final TxnPlan plan;
 
   /** Sends the requests, and backs off between rounds, until the read's timeout. */

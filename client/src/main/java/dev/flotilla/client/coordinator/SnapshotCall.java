@@ -32,8 +32,9 @@ final class SnapshotCall {
   private static final int MAX_FAILURES = 2;
 
   /**
-   * The number of sub-records (such as a collection's pages, "parts" on the wire) that usually fit
-   * in a small response, at about 2 KiB each.
+   * The number of sub-records that usually fit in a small response, at about 2 KiB each. A read may
+   * request sub-records of its key ("parts" on the wire), such as the B+tree pages of a Redis
+   * collection.
    */
   private static final int MAX_INLINE_SUB_RECORDS = 8;
 
@@ -127,8 +128,8 @@ final class SnapshotCall {
       // reservation is an advisory lock that keeps other writers from starving the caller.
       plan.withReservation(snapshot);
     }
-    // A response also counts as large if it has more results than a client session stores for one
-    // transaction.
+    // A response also counts as large if it has more results than a group would store to
+    // deduplicate a transaction's retries. positions() has one index per operation.
     boolean largeResponse =
         part.positions().size() > TxnLimits.MAX_STORED_RESULTS
             || (!stampsOnly && valueBytes > KvRequest.SMALL_RESPONSE_BYTES);

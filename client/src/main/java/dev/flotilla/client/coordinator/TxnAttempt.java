@@ -62,7 +62,9 @@ final class TxnAttempt {
   /** Sends each step (Prepare, Commit or Resolve) to its group's leader. */
   private final StepRouter router;
 
+  /** The operations and options that all attempts of the transaction share. */
   private final TxnPlan plan;
+
   private final TxnIdentity identity;
   private final TxnDeadline deadline;
   private final Attempt id;
@@ -78,6 +80,9 @@ final class TxnAttempt {
   /** The parts whose keys this attempt has locked or may have locked. */
   private final Set<TxnPart> maybeLocked = new LinkedHashSet<>();
 
+  /**
+   * The result of the first operation that failed in Prepare, as by an unmet condition, or null.
+   */
   private @Nullable CommandResult failure;
 
   /** Whether a Commit may have taken effect, or still may, without its answer being known. */
@@ -146,7 +151,7 @@ final class TxnAttempt {
 
   private CompletableFuture<GroupAnswer> sendPrepare(TxnPart part) {
     // "Keep" says how much of the result the retry session stores, and "large answer" that the
-    // response may exceed the size of an ordinary one.
+    // response may exceed KvRequest.SMALL_RESPONSE_BYTES.
     Prepare.Builder prepare =
         Prepare.newBuilder()
             .setAttempt(id)
@@ -162,6 +167,8 @@ final class TxnAttempt {
 
   private CompletableFuture<Result> onPrepared(List<TxnPart> parts, List<GroupAnswer> answers) {
     List<TxnPart> refused = new ArrayList<>();
+    // A fault is the failure of a whole request, and ends the attempt. A blocked request may be
+    // retried.
     KvAnswer fault = null;
     Failed blocked = null;
     boolean waits = true;

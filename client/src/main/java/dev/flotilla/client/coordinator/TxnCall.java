@@ -40,6 +40,8 @@ final class TxnCall {
 
   private final Coordinator coordinator;
   private final StepRouter router;
+
+  /** The operations and options that all attempts share. */
   private final TxnPlan plan;
 
   /**
@@ -116,6 +118,10 @@ final class TxnCall {
     return answer.thenCompose(unused -> locksReleased);
   }
 
+  /**
+   * Starts an attempt. If the plan is queued, first waits for this router's other transactions on
+   * the same keys.
+   */
   private void enqueue() {
     List<TxnPart> parts = plan.parts(router.slots());
     if (plan.writes()) {

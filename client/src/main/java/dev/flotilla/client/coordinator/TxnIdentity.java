@@ -7,11 +7,11 @@ import dev.flotilla.proto.kv.v1.Command;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The sequence number and fingerprint (a hash of the operations) that all Commits of a transaction
- * carry, so that a retry session (a client session for deduplication) recognises retries. The
- * router, which sends requests to the groups' leaders, allocates a number only at the first Commit,
- * because a session retains all results above its lowest outstanding number. Only one thread at a
- * time may use an instance.
+ * The sequence number and fingerprint (a hash of the operations) that a transaction sends with each
+ * attempt's Commit request, so that a retry session (a client session for deduplication) recognises
+ * retries. The router, which sends requests to the groups' leaders, allocates a number only at the
+ * first Commit, because a session retains all results above its lowest outstanding number. Only one
+ * thread at a time may use an instance.
  */
 final class TxnIdentity {
   private final StepRouter router;
@@ -45,6 +45,7 @@ final class TxnIdentity {
       return true;
     }
     if (identity == null) {
+      // The Commit goes to the primary slot, which stores the transaction's commit decision.
       session = router.sessionOf(plan.primarySlot());
       identity = session.begin();
     }

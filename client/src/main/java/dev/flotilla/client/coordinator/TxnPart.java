@@ -84,6 +84,7 @@ final class TxnPart {
     return slots.stream().anyMatch(slot -> table.groupOf(slot) != group);
   }
 
+  /** Returns this part's wire form, in which omitted positions mean 0, 1, 2 and so on. */
   Part.Builder message() {
     Part.Builder part = Part.newBuilder().addAllOps(ops);
     boolean isPrefix = positions.getLast() == positions.size() - 1;

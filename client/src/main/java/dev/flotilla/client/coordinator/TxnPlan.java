@@ -135,7 +135,8 @@ final class TxnPlan {
       return message.setMaxValueBytes(valueLimit);
     }
     // A full storage quota still admits a transaction that deletes an existing key, so the group
-    // must know whether the deletes are all in its own part.
+    // must know whether the deletes are all in its own part. This applies only to queued
+    // transactions, because the others may combine the operations of several callers.
     int deletes = isQueued() && level >= Levels.V0_5 ? countDeletes(ops) : 0;
     if (deletes == 0) {
       return message;

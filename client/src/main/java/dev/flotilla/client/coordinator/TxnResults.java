@@ -25,7 +25,8 @@ final class TxnResults {
   }
 
   /**
-   * Adds the results of one part.
+   * Adds the results of one part, whose {@code positions} are the indexes of its operations in the
+   * transaction.
    *
    * @throws IllegalStateException unless there is one result for each operation
    */

@@ -62,7 +62,7 @@ public final class Rediscovery {
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof DiscoveryException refusal && refusal.isOtherCluster()) {
         // The router must not switch, because the other cluster has different keys, revisions and
-        // leases.
+        // leases. The failure cause is appended to the router's "no leader" errors.
         router.setFailureCause(refusal.getMessage() + "; connect again to use that cluster");
       }
     }

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The codec for the responses of {@code POST /v1/exchange}, the Java client's protocol with
  * balancers. The balancer encodes and the client decodes. A response concerns either the sharded
- * keys or a keyspace (an etcd-compatible MVCC store in one Raft group).
+ * keys, which are spread over the Raft groups by slot, or a keyspace, which is an etcd-compatible
+ * MVCC store in one group.
  */
 public final class AnswerFormat {
   /**
@@ -242,7 +243,7 @@ public final class AnswerFormat {
 
   /**
    * Decodes a failure. A response of any other kind does not match its call, and becomes an
-   * internal error.
+   * internal error, whose outcome is unknown if the call was a write.
    */
   static KvAnswer.Failed decodeFailure(Answer answer, boolean isWrite) {
     Failure failure = answer.getFailure();

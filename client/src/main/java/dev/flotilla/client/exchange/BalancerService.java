@@ -59,6 +59,8 @@ public final class BalancerService implements KvService, MvccService {
 
   private final Balancers balancers;
   private final TaskLoop loop;
+
+  /** Records the metrics of requests. */
   private final RouterEvents events;
 
   /**

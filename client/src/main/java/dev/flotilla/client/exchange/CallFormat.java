@@ -69,7 +69,8 @@ public final class CallFormat {
             case GET -> call.setGet(read.key()).setConsistency(consistency(read.consistency()));
             default -> throw unsupported(request);
           };
-      // knowsTypes declares that this client handles Redis collections as well as strings.
+      // A scan with slots lists them one after another instead of in key order. knowsTypes declares
+      // that this client handles Redis collections as well as strings.
       case KvRequest.Scan scan ->
           call.setScan(
               (scan.slots() == null
@@ -115,8 +116,9 @@ public final class CallFormat {
   }
 
   /**
-   * Decodes a call for sharded keys. Unknown fields are stripped from a write, because admission
-   * control cannot check them, and replicas of different versions would interpret them differently.
+   * Decodes a call for keys that are assigned to groups by slot, rather than stored in a keyspace.
+   * Unknown fields are stripped from a write, because admission control cannot check them, and
+   * replicas of different versions would interpret them differently.
    *
    * @throws IllegalArgumentException when the call is of another kind, or a number is out of range
    */

@@ -8,10 +8,11 @@ import dev.flotilla.range.KeyInterval;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Change feeds that poll a group's history separately for each subscription, which suits a process
- * with few watches.
+ * Change feeds that poll a group's history of changes separately for each subscription, instead of
+ * sharing one poll among them. This suits a process with few watches.
  *
  * @param options the options for each request
+ * @param filter selects the events that the group returns
  */
 public record DirectFeeds(
     MvccService service, TaskLoop loop, CallOptions options, EventFilter filter) implements Feeds {
@@ -23,7 +24,8 @@ public record DirectFeeds(
   @Override
   public Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read groupState, Subscriber subscriber) {
-    // Read from revision "from", on a replica that is at least as current as groupState.
+    // Read from revision "from", on a replica that is at least as current as the one that sent
+    // groupState (the group's oldest and newest revision).
     Poller poller =
         new Poller(
             new HistoryReader(service, group, options, filter),
@@ -87,6 +89,7 @@ public record DirectFeeds(
       reading = true;
       long startNanos = loop.nanoTime();
       loop.whenDone(
+          // False omits the keys' previous values from the events.
           reader.next(cursor, keys, false, options),
           (result, ignored) -> {
             reading = false;

@@ -15,8 +15,8 @@ public interface Feeds {
    * Subscribes to a group's events for a key range. No callback runs before this method returns.
    *
    * @param from the first log index to deliver
-   * @param state the group's newest and oldest revision, as returned for {@link
-   *     HistoryReader#REVISION_RANGE_QUERY}
+   * @param state the newest and oldest log index ("revision") in the group's history of events, as
+   *     returned for {@link HistoryReader#REVISION_RANGE_QUERY}
    */
   Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Subscriber subscriber);

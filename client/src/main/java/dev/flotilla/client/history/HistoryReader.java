@@ -20,9 +20,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads the change history of a sharded or an MVCC group, in whole revisions. Any replica may
- * answer, so this works without a quorum. The reader has no state: the caller keeps a {@link
- * Cursor}. Futures always complete normally.
+ * Reads the change history of a group in whole revisions. A group that owns slots answers the same
+ * {@code Mvcc} queries as an etcd-style MVCC group. Any replica may answer, so this works without a
+ * quorum. The reader has no state: the caller keeps a {@link Cursor}. Futures always complete
+ * normally.
  *
  * @param options the options for each request
  */

@@ -19,8 +19,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A watch on a key range of the sharded store. Each key's changes arrive once and in order, even
- * when its slot migrates to another group. There is no order across keys.
+ * A watch on a range of the keys that are spread over the groups by slot. Each key's changes arrive
+ * once and in order, even when its slot migrates to another group. There is no order across keys.
  *
  * <p>The position is one log index per group. These rules keep it correct when the layout (the
  * groups, their members and the owner of each slot) changes:
@@ -94,8 +94,12 @@ public final class KeyWatch {
     void onEnded();
   }
 
+  /** The registry of this process's watches, which also queries the groups for them. */
   private final KeyWatches watches;
+
+  /** The streams of change events, one per group. */
   private final Feeds feeds;
+
   private final TaskLoop loop;
 
   /** Wraps each progress report, so that an exception does not prevent the next one. */
@@ -266,7 +270,9 @@ public final class KeyWatch {
      */
     private final long firstEpoch;
 
+    /** The group's reported epoch and range of available revisions, or null before subscribing. */
     private MvccAnswer.@Nullable Read state;
+
     private Feeds.@Nullable Subscription subscription;
     private boolean atMarker;
     private boolean stopped;

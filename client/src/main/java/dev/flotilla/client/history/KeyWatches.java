@@ -24,10 +24,13 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Creates and tracks one process's watches on the keys that are sharded by slot, and notifies them
- * when groups are added to or removed from the cluster's layout (the groups, their members and the
- * owner of each slot). A group's epoch is the slot table version of its last slot migration. A
- * watch's position is the next log index to read in each group.
+ * Creates and tracks one process's watches on the keys that are spread over groups by slot, as
+ * opposed to etcd's keys, which stay in one group. The watches are notified when groups are added
+ * to or removed from the cluster's layout (the groups, their members and the owner of each slot).
+ *
+ * <p>A group's epoch is the slot table version of its last slot migration. A watch's position is
+ * the next log index to read in each group. All groups serve their change history through the
+ * etcd-style queries of {@link MvccService}.
  */
 public final class KeyWatches implements AutoCloseable {
   /** How long a position query waits for a group that has never had a slot. */

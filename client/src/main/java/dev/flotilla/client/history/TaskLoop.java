@@ -10,6 +10,7 @@ import java.util.function.BiConsumer;
  * loop.
  *
  * @param executor runs tasks one after another
+ * @param environment provides the monotonic clock and the timer
  */
 public record TaskLoop(Executor executor, RouterEnvironment environment) implements Executor {
   private static final long RETRY_NANOS = 50_000_000L;

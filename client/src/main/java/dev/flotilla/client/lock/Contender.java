@@ -43,6 +43,9 @@ public final class Contender {
     record Acquired() implements Step {}
   }
 
+  // JOIN creates this contender's key, and SCAN finds its predecessor. CONFIRM checks after a scan
+  // of several pages that the key still exists. REWRITE takes over a key that an earlier attempt
+  // wrote.
   private enum Phase {
     JOIN,
     DELETE_PLAIN_KEY,

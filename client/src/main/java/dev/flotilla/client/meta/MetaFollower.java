@@ -55,7 +55,9 @@ public final class MetaFollower implements AutoCloseable {
   /** The clock, timer and source of randomness. */
   private final RouterEnvironment environment;
 
+  /** Wraps each request, to report its exceptions as failures of a background task. */
   private final PeriodicTask followTask;
+
   private final ByteString start;
   private final ByteString end;
   private final Consumer<MetaCopy> onCopy;

@@ -31,14 +31,18 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Reads, writes and follows the keys of the metadata group (the Raft group that stores the
- * cluster's configuration). Never blocks; futures fail with a {@link MetaException}.
+ * Reads, writes and follows (watches) the keys of the metadata group (the Raft group that stores
+ * the cluster's configuration). Never blocks; futures fail with a {@link MetaException}.
  */
 public final class MetaStore {
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
+  /** Sends requests to etcd-style MVCC stores, of which the metadata group is one. */
   private final MvccService service;
+
   private final int group;
+
+  /** The clock, timer and source of randomness. */
   private final RouterEnvironment environment;
 
   private MetaStore(MvccService service, int group, RouterEnvironment environment) {

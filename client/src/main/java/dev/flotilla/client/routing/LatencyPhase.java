@@ -7,6 +7,7 @@ public enum LatencyPhase {
   /** Waiting behind other commands on the same keys or connection, or for capacity in a group. */
   QUEUED,
   READING,
+  /** Executing a Redis command or script in the balancer, after its data has been read. */
   COMPUTING,
   /** Waiting for a key that a transaction has locked, or that other writers keep changing. */
   LOCK,

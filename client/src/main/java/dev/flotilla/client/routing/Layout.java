@@ -75,8 +75,9 @@ public record Layout(
   }
 
   /**
-   * Returns the ids of the groups for sharded keys (as opposed to etcd's keys), in ascending order,
-   * including those without slots.
+   * Returns the ids of the {@code KV} groups in ascending order, including those that own no slots
+   * at present. Such groups store keys by slot, whereas an {@code MVCC} group holds a whole
+   * etcd-style store.
    */
   public List<Integer> kvGroups() {
     return groups.stream()

@@ -9,8 +9,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The position of a watch on the sharded store: the first unseen log index, by group id. The text
- * form is {@code 1:204,2:77}.
+ * The position of a watch on keys that are spread over several Raft groups: the first unseen log
+ * index, by group id. The text form is {@code 1:204,2:77}.
  */
 public record WatchPosition(SortedMap<Integer, Long> entries) {
   private static final int MAX_GROUPS = 4_096;

@@ -57,7 +57,7 @@ final class ConnectionLimitTest {
   }
 
   @Test
-  @EnabledOnOs(OS.LINUX) // others have one loopback address
+  @EnabledOnOs(OS.LINUX) // other systems have only one loopback address
   void oneAddressLeavesRoomForOthers() throws IOException {
     InetAddress loopback = InetAddress.getLoopbackAddress();
     Network larger = new Network(1, 8, 1 << 20);

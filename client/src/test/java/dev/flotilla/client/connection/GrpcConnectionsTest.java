@@ -30,7 +30,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Over real sockets on the loopback interface. */
+/** Uses real sockets on the loopback interface. */
 @Timeout(60)
 final class GrpcConnectionsTest {
   private final Network network = new Network(1);
@@ -51,7 +51,10 @@ final class GrpcConnectionsTest {
         new GrpcConnections(addresses, NodeClient.Options.of("c1"), network, nanoTime::get);
   }
 
-  /** A node that answers every command with its name, at once or when the test says. */
+  /**
+   * Starts a node that replies to every command with its name, and returns its address. If {@code
+   * holding}, replies wait in {@code held} until the test runs them.
+   */
   private String serve(String name, boolean holding) throws IOException {
     Server server =
         network

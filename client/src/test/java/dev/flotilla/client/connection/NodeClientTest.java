@@ -30,7 +30,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Over real sockets on the loopback interface. */
+/** Tests {@link NodeClient} over real loopback sockets. */
 @Timeout(120)
 final class NodeClientTest {
   private static final int LONG_MILLIS = 60_000;
@@ -104,7 +104,8 @@ final class NodeClientTest {
     CountDownLatch submitted = new CountDownLatch(1);
     loop.execute(() -> hold(submitted));
     CompletableFuture<Reply> late = client.command(1, bytes("late"), 1);
-    // Runs after the stream was opened and before it is ready; until then the deadline passes.
+    // Block the loop after the stream is opened but before it is ready, so that the deadline
+    // passes.
     loop.execute(() -> hold(new CountDownLatch(1)));
     submitted.countDown();
 

@@ -11,7 +11,7 @@ class PingsTest {
   private final Pings pings = new Pings(0);
   private long now;
 
-  /** Waits until one is due, and returns for how many milliseconds. */
+  /** Waits until a ping is due, simulates its round trip, and returns the wait in milliseconds. */
   private long ping(long tookMillis) {
     long start = now;
     while (!pings.isDue(now)) {

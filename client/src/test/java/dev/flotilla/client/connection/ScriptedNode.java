@@ -20,7 +20,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
-/** A node that records what it is asked and answers as the test says. */
+/** A fake node that records its requests and replies as the test specifies. */
 final class ScriptedNode implements AutoCloseable {
   final List<RequestBatch> batches = new CopyOnWriteArrayList<>();
   final Set<StreamObserver<ReplyBatch>> streams = ConcurrentHashMap.newKeySet();
@@ -47,7 +47,7 @@ final class ScriptedNode implements AutoCloseable {
             .addService(new Service())
             .build()
             .start();
-    // Asked for while it runs: a server that ended no longer tells.
+    // Saved because a terminated server does not report its port.
     this.port = server.getPort();
   }
 
@@ -88,7 +88,7 @@ final class ScriptedNode implements AutoCloseable {
   private final class Service extends ClientGrpc.ClientImplBase {
     @Override
     public StreamObserver<RequestBatch> exchange(StreamObserver<ReplyBatch> replies) {
-      // A client that leaves must not turn a scripted answer into an exception.
+      // Without a cancel handler, replying to a disconnected client would throw.
       ((ServerCallStreamObserver<ReplyBatch>) replies)
           .setOnCancelHandler(() -> streams.remove(replies));
       streams.add(replies);

@@ -30,10 +30,11 @@ final class ThreadTimerTest {
   void tasksRunInTheOrderTheyAreDueAndNotBefore() throws InterruptedException {
     try (ThreadTimer timer = new ThreadTimer("timer")) {
       long start = System.nanoTime();
-      // Longer than a turn of the wheel, so that its slot comes by before it is due.
+      // Longer than one revolution of the timer wheel, so its bucket is visited before it is due.
       timer.after(1_100 * MILLI, last::countDown);
       timer.after(60 * MILLI, () -> ran.add("later"));
-      // The thread sleeps until the one above by now, or is about to.
+      // Must wake the timer thread, which is sleeping (or about to sleep) until the previous task
+      // is due.
       timer.after(10 * MILLI, () -> ran.add("sooner"));
 
       assertThat(last.await(30, TimeUnit.SECONDS)).isTrue();

@@ -13,7 +13,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Each step takes 150 ms to its leader and back, and 150 ms from there to a majority. */
+/**
+ * Tests transactions over a WAN. Each step takes a 150 ms round trip to the leader, plus 150 ms for
+ * replication to a majority.
+ */
 class DistantTxnTest extends TxnScene {
   private static final int STEP_MILLIS = 300;
 

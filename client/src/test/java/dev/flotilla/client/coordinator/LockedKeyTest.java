@@ -20,7 +20,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Plain requests that meet the lock of a transaction. */
+/** Tests non-transactional requests for keys that a transaction has locked. */
 class LockedKeyTest extends TxnScene {
   private static QueryResult.Builder locked(String key, long number) {
     return QueryResult.newBuilder()

@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Transactions whose caller orders them, and which give way to claims. */
+/**
+ * Tests transactions that are ordered by their caller and yield to key reservations ("claims" on
+ * the wire).
+ */
 class OrderedTxnTest extends TxnScene {
   private static final Claim CLAIM = Claim.newBuilder().setStart(5).setOwner(9).build();
 

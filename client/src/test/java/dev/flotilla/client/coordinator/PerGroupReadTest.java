@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
-/** Reads that ask each group once, and the claims of reads. */
+/** Tests reads that query each group once, and the key reservations (claims) that reads make. */
 class PerGroupReadTest extends TxnScene {
   private static final Claim CLAIM = Claim.newBuilder().setStart(5).setOwner(9).build();
 

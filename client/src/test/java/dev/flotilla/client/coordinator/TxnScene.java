@@ -50,7 +50,10 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 
-/** Three groups at level 5, whose every answer the test gives. Node n leads group n. */
+/**
+ * A fixture with a router and three fake groups at feature level 5. The test supplies every
+ * response. Node n leads group n.
+ */
 abstract class TxnScene {
   private static final SlotTable FIRST_TABLE = Tables.of(1, 1, 2, 3);
 
@@ -94,7 +97,7 @@ abstract class TxnScene {
               .build());
     }
 
-    /** The connection breaks, so the request may still arrive. */
+    /** Simulates a broken connection, which leaves the request's outcome unknown. */
     void lose() {
       onReply.accept(FakeNodes.unknown(ErrorCode.ERROR_CODE_UNAVAILABLE));
     }
@@ -171,7 +174,7 @@ abstract class TxnScene {
       try {
         Step step = new Step(group, Command.getDefaultInstance(), Query.parseFrom(body), onReply);
         if (step.query().getGet().getKey().toStringUtf8().equals("?")) {
-          time.after(0, () -> step.answer(ok())); // the search for a leader
+          time.after(0, () -> step.answer(ok())); // a leader discovery probe
         } else {
           received.add(step);
         }
@@ -192,7 +195,7 @@ abstract class TxnScene {
     public void close() {}
   }
 
-  // ---- what a test does ----
+  // ---- test actions ----
 
   CompletableFuture<KvAnswer> txn(Command... ops) {
     return router.execute(new KvRequest.Txn(List.of(ops)), CallOptions.DEFAULT);
@@ -202,7 +205,10 @@ abstract class TxnScene {
     time.pass(Duration.ofMillis(millis));
   }
 
-  /** Takes the oldest request of a kind to a group, after the pause that may precede it. */
+  /**
+   * Removes and returns the oldest such request to the group, advancing time by up to 300 ms until
+   * one arrives.
+   */
   Step take(String name, int group) {
     for (int waited = 0; waited < 300; waited++) {
       for (Step step : received) {
@@ -272,7 +278,7 @@ abstract class TxnScene {
     return CommandResult.newBuilder().setStatus(status);
   }
 
-  /** A step has succeeded, and its operations have given these numbers. */
+  /** Returns a successful result whose operations returned these numbers. */
   static CommandResult.Builder ok(long... numbers) {
     CommandResult.Builder result = status(Status.STATUS_OK);
     LongStream.of(numbers).forEach(n -> result.addResults(status(Status.STATUS_OK).setNumber(n)));
@@ -302,7 +308,7 @@ abstract class TxnScene {
     return (KvAnswer.OpFailed) answer.join();
   }
 
-  /** As in {@code KEY_LOCKED not_applied}. */
+  /** Returns the failure's code and outcome, such as {@code KEY_LOCKED not_applied}. */
   static String failure(CompletableFuture<KvAnswer> answer) {
     KvAnswer.Failed failed = RouterScene.failed(answer);
     return failed.code() + " " + failed.outcome().text();

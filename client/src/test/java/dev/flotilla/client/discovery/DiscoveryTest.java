@@ -55,7 +55,7 @@ class DiscoveryTest {
     return found;
   }
 
-  /** Answers in this order; the last answer for good. */
+  /** Returns a source that gives these responses in order and then repeats the last one. */
   private LayoutSource source(Object... answers) {
     Deque<Object> left = new ArrayDeque<>(Arrays.asList(answers));
     return new LayoutSource() {
@@ -124,7 +124,7 @@ class DiscoveryTest {
         .hasMessageContaining("it: a table of 0 slots");
   }
 
-  /** Its answer takes so long, with the connection. */
+  /** Returns a source that needs the given time to connect and respond. */
   private LayoutSource far(Duration takes, List<Duration> timeouts) {
     return timeout -> {
       timeouts.add(timeout);

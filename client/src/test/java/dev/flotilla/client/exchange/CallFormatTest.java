@@ -25,7 +25,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A write passes through an exchange, and its caller gets nothing else into the log. */
+/**
+ * Tests that writes survive {@code CallFormat} encoding and decoding, and that a caller cannot get
+ * any other fields or commands into the log.
+ */
 final class CallFormatTest {
   private static final UnknownFieldSet UNKNOWN =
       UnknownFieldSet.newBuilder()
@@ -43,8 +46,8 @@ final class CallFormatTest {
           "Condition.change_revision_is");
 
   /**
-   * Two commands of each operation on a key: with a value in every field, and in those that release
-   * 0.3 has, which travel in other calls.
+   * Returns two commands per single-key operation: one with every field set, and one with only the
+   * fields of release 0.3, which is encoded as a different call type.
    */
   static List<Command> writes() {
     List<Command> writes = new ArrayList<>();
@@ -115,7 +118,7 @@ final class CallFormatTest {
     assertThat(received(call).toByteString()).isEqualTo(write.toByteString());
   }
 
-  /** It would drop the field, and write without the condition. */
+  /** An old balancer would otherwise drop the field and write without the condition. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -181,7 +184,10 @@ final class CallFormatTest {
         .isEqualTo(ValueType.UNRECOGNIZED);
   }
 
-  /** Sessions hold fingerprints of the commands that a balancer of 0.3.0 made of these calls. */
+  /**
+   * The decoded commands must not change, because retry sessions hold fingerprints of the commands
+   * that a 0.3.0 balancer built from these calls.
+   */
   @ParameterizedTest
   @CsvSource(
       delimiter = '|',

@@ -7,7 +7,7 @@ import java.util.stream.IntStream;
 public final class Tables {
   private Tables() {}
 
-  /** The groups take the slots in turns. */
+  /** Returns a table that assigns the slots to the groups round-robin. */
   public static SlotTable of(long epoch, int... groups) {
     return SlotTable.ofOwners(
         IntStream.range(0, Slots.COUNT).mapToObj(slot -> groups[slot % groups.length]).toList(),

@@ -4,7 +4,7 @@ import java.time.Duration;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 
-/** Time that passes when a test says so; what is due runs on the way, in order. */
+/** A manual clock and timer. Advancing the clock runs the due tasks in order. */
 public final class ManualTime implements RouterEnvironment.Ticker, RouterEnvironment.Timer {
   private static final class Task {
     final long atNanos;

@@ -51,7 +51,10 @@ public final class CutCoordinator {
   private final int metaGroup;
   private final CutCalls calls;
   private final StateStore store;
+
+  /** Provides the monotonic clock and the timer. */
   private final RouterEnvironment environment;
+
   private final HoldLimit holdTimeout = new HoldLimit();
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile long notBeforeNanos;

@@ -7,8 +7,8 @@
  * a transaction's commit therefore also contains all its locks, so a restore can complete the
  * transaction.
  *
- * <p>If the coordinator fails during a cut, writes are blocked for 20 ms, or for up to a second on
- * a network where cuts with shorter timeouts have failed.
+ * <p>If the coordinator fails during a cut, writes stay blocked until a timeout expires. The
+ * timeout is 20 ms, or up to a second on a network where cuts with shorter timeouts have failed.
  *
  * <h2>When a target is reported as late</h2>
  *
@@ -16,8 +16,8 @@
  *   <li>A target whose last backup was written by the backup service ({@code backup run}) is late
  *       after one minute, even if the service has stopped.
  *   <li>A target whose backups span an hour or more is late after twice the interval between the
- *       last two, but not before two days. This rule needs feature level (cluster-wide format
- *       version) 5.
+ *       last two, but not before two days. This rule needs the history of backup times, which is
+ *       recorded from feature level (cluster-wide format version) 5 on.
  *   <li>If no target has a backup service, the target with the cluster's newest backup is late
  *       after two days. If that backup is the target's only one, the warning ends after two weeks.
  *   <li>No other target is ever late. The cluster monitors up to 64 targets.

@@ -101,6 +101,10 @@ public final class BalancerRoster {
         .toList();
   }
 
+  /**
+   * Describes a balancer as a master, with its Redis address and the id of its current process
+   * (Redis's run id).
+   */
   static SentinelMaster asMaster(BalancerRecord balancer) {
     return SentinelMaster.newBuilder()
         .setBalancer(balancer.getName())

@@ -7,7 +7,8 @@ import java.util.List;
  * balancers}. The address for a protocol is empty if the balancer does not listen for that
  * protocol.
  *
- * @param state {@link #UP}, {@link #DOWN} or {@link #STOPPED}
+ * @param state {@link #UP}, {@link #DOWN} after a failure, or {@link #STOPPED} after a graceful
+ *     shutdown
  * @param sinceMillis when the balancer entered the state, or 0 if unknown
  * @param masters the Redis Sentinel master names that point to this balancer
  */

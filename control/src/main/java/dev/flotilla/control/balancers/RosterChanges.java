@@ -56,7 +56,7 @@ record RosterChanges(BalancerRoster roster, BalancerRecord self, long nowMillis)
 
   /**
    * Returns whether this process is registered, which is false if its lease has expired or a later
-   * process has taken its name.
+   * process has taken its name. The run id is random and changes at each start.
    */
   boolean isRegistered() {
     return roster.alive().stream().anyMatch(each -> each.getRunId().equals(self.getRunId()));

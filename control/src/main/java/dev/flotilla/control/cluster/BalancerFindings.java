@@ -13,6 +13,10 @@ import java.util.List;
 final class BalancerFindings {
   private BalancerFindings() {}
 
+  /**
+   * Reports the balancers that have failed. Those that stopped gracefully are reported only if none
+   * is running.
+   */
   static List<Finding> of(List<BalancerSummary> balancers) {
     boolean anyRunning = balancers.stream().anyMatch(BalancerSummary::running);
     return balancers.stream()

@@ -30,8 +30,10 @@ public record ClusterEvent(
     ELECTION,
     MEMBERS,
     SNAPSHOT,
+    /** A replica stopped itself after an error. */
     FAILED,
     DISK,
+    /** A node started, is stopping, or received an administrative command. */
     CONFIGURATION,
     /** A backup reads from a node. */
     BACKUP_STEP,
@@ -39,6 +41,7 @@ public record ClusterEvent(
     UNREACHABLE,
     LEADERLESS,
     QUORUM_LOST,
+    /** A group accepts writes again. */
     AVAILABLE,
     STEP_DOWN,
     CHAOS,

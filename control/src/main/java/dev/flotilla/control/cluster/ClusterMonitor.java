@@ -164,7 +164,8 @@ public final class ClusterMonitor {
       }
     });
     lastView =
-        // A group is reported as available again only if it has accepted writes before.
+        // The view gets an "available again" event only for a group that has accepted writes
+        // before, because a first election ends no outage.
         new ClusterViewBuilder(lastView, wallMillis.getAsLong(), known, answers, fallbackNames)
             .view(groupsThatTookWrites::contains);
     lastView.groups().stream()

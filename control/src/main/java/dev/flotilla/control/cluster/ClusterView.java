@@ -277,8 +277,8 @@ public record ClusterView(
   /**
    * A Raft group.
    *
-   * @param kind the type of state machine; defaults to {@code KV} for a group known only from node
-   *     status, which omits the kind
+   * @param kind the type of state machine. Node status omits it, so a group known only from there
+   *     defaults to {@code KV}, the kind that stores keys by slot
    * @param slots the number of slots that the group owns, or 0 if unknown
    * @param leader the reachable leader with the highest term, or null if there is none
    * @param term the highest known term

@@ -171,6 +171,7 @@ final class ClusterViewBuilder {
     HostedReplica best = hosted.values().stream().max(HostedReplica.BY_RECENCY).orElse(null);
     HostedReplica leader = best != null && best.leads() ? best : null;
     ReplicaStatus newest = best == null ? ReplicaStatus.getDefaultInstance() : best.replica();
+    // A previously unknown group is assumed to be of the kind that owns slots (KV).
     GroupView expected =
         knownGroups.getOrDefault(
             id, new GroupView(id, newest.getGroupName(), GroupKind.KV, List.of()));
@@ -255,6 +256,11 @@ final class ClusterViewBuilder {
         .toList();
   }
 
+  /**
+   * Describes a member.
+   *
+   * @param leaving whether the member is only in the outgoing half of a joint configuration
+   */
   private static Member member(
       HostedReplica hosted,
       State state,

@@ -55,7 +55,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
   private static final long RECENT_FAILURE_MILLIS = 5_000;
   private static final int MAX_LISTED_NAMES = 4;
 
-  /** A text fragment. Braces in a phrase enclose its singular and plural forms. */
+  /**
+   * A text fragment. In {@link Phrase#of}, braces enclose the singular and plural forms, whereas
+   * {@link Phrase#plain} has one form for both.
+   */
   private static final Phrase ITS_LEADER = Phrase.of("{its|their} leader ");
 
   private static final String FREE_SPACE_REMEDY = "free space outside the node's folder";
@@ -116,6 +119,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             .forEach(this::examineWithoutReplicas);
       }
       GroupLocks.listFrom(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
+      // Problems that do not affect clients yet, such as overdue backups.
       findings.addAll(MaintenanceFindings.of(view));
       // These cover data centers, storage quotas, and Redis commands that exceeded a limit.
       findings.addAll(SiteFindings.of(view));

@@ -70,15 +70,18 @@ public record Finding(
     /** A majority of a group runs, but has elected no leader. */
     NO_LEADER_SEEN("FlotillaNoLeaderSeen"),
     NODE_DOWN("FlotillaNodeDown"),
+    /** A node runs, but is persistently slow or hard to reach. */
     NODE_DEGRADED("FlotillaNodeDegraded"),
     BALANCER_MISSING("FlotillaBalancerMissing"),
     REPLICA_FAILED("FlotillaReplicaFailed"),
     FOLLOWER_LAGGING("FlotillaFollowerLagging"),
+    /** A member does not respond to its leader, or has lost its data. */
     FOLLOWER_SILENT("FlotillaFollowerSilent"),
     DISK_FULL("FlotillaDiskFull"),
     SLOW_FSYNC("FlotillaSlowFsync"),
     /** A slot migration does not finish. */
     MOVE_STUCK("FlotillaMoveStuck"),
+    /** A transaction has kept keys locked for too long. */
     LOCK_STUCK("FlotillaLockStuck"),
     /** A group would not survive the loss of one node, machine or zone. */
     GROUP_FRAGILE("FlotillaGroupFragile"),
@@ -90,8 +93,10 @@ public record Finding(
     TIME_AHEAD("FlotillaTimeAhead"),
     QUOTA_FULL("FlotillaQuotaFull"),
     QUOTA_NEARLY_FULL("FlotillaQuotaNearlyFull"),
+    /** A Redis command was recently rejected for exceeding a limit. */
     LIMIT_EXCEEDED("FlotillaLimitExceeded"),
     BACKUP_OLD("FlotillaBackupOld"),
+    /** A periodic background task keeps failing. */
     TASK_FAILING("FlotillaTaskFailing");
 
     private final String heading;

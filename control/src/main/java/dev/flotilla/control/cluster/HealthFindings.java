@@ -159,6 +159,12 @@ final class HealthFindings {
     return summary != null && summary.hasSymptom(Symptom.SYMPTOM_NO_BALANCER);
   }
 
+  /**
+   * Creates a warning about a node, without affected groups or suggested commands.
+   *
+   * @param runbook the section of the operators' runbook that covers the problem
+   * @param sinceMillis when the problem began, or 0 if unknown
+   */
   private static Finding finding(
       Node node, Phrase cause, Phrase remedy, Runbook runbook, long sinceMillis) {
     return new Finding(

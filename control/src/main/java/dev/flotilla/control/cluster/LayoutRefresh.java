@@ -33,7 +33,10 @@ public final class LayoutRefresh implements AutoCloseable {
   private final List<String> seeds;
   private final Network network;
   private final Consumer<ClusterLayout> listener;
+
+  /** Provides the timer. */
   private final RouterEnvironment environment;
+
   private final PeriodicTask pollTask;
 
   // These fields need no lock: only one request is in flight at a time, and only its callback uses

@@ -31,6 +31,8 @@ final class LimitFindings {
                 refusal.getBalancer(),
                 RecentRefusals.RETENTION_MINUTES,
                 refusal.getError().isEmpty() ? "" : " (" + refusal.getError() + ")");
+    // The finding has no affected groups, suggested commands or start time. A plain phrase has no
+    // separate plural form.
     return new Finding(
         Severity.WARN,
         List.of(),

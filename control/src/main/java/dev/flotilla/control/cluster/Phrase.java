@@ -2,7 +2,10 @@ package dev.flotilla.control.cluster;
 
 import java.util.regex.Pattern;
 
-/** A fragment of a {@link Finding}'s text, in its singular and plural forms. */
+/**
+ * A fragment of the text of a {@link Finding} (a diagnosed problem of the cluster), in its singular
+ * and plural forms.
+ */
 record Phrase(String singular, String plural) {
   private static final Pattern CHOICE = Pattern.compile("\\{([^|]*)\\|([^}]*)}");
 

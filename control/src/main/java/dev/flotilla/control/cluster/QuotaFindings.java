@@ -12,6 +12,10 @@ import java.util.List;
  * cluster still serves all other keys.
  */
 final class QuotaFindings {
+  /**
+   * The warning threshold, as a share of the effective limit: the configured limit plus any bytes
+   * granted when an upgrade changed how sizes are counted.
+   */
   private static final int NEARLY_FULL_PERCENT = 80;
 
   private QuotaFindings() {}
@@ -58,8 +62,7 @@ final class QuotaFindings {
   }
 
   /**
-   * Creates a warning. The cause and the remedy use the singular/plural pattern syntax of {@link
-   * Phrase#of}.
+   * Creates a warning. In the cause and the remedy, braces enclose a singular and a plural form.
    */
   private static Finding warning(String subject, String cause, String remedy, Runbook runbook) {
     return new Finding(

@@ -45,7 +45,12 @@ public final class ClusterDriver implements AutoCloseable {
    */
   private static final long ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
+  /**
+   * Wraps the dependencies so that all their callbacks run on the serial executor, and the driver
+   * needs no locks.
+   */
   private final SerialCallbacks callbacks;
+
   private final StateStore store;
   private final RouterEnvironment environment;
   private final LongSupplier wallMillis;
@@ -75,6 +80,7 @@ public final class ClusterDriver implements AutoCloseable {
   /**
    * Creates a driver.
    *
+   * @param environment the clock, timer and random generator
    * @param serial an executor that runs one task at a time, in order
    */
   public ClusterDriver(

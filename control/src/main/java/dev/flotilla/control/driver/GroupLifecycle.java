@@ -45,6 +45,8 @@ final class GroupLifecycle {
       if (spec.getState() != GroupState.GROUP_STATE_DRAINING || !isDrained(state, id)) {
         drainedSince.remove(id);
       } else if (nowNanos - drainedSince.computeIfAbsent(id, _ -> nowNanos) >= LINGER_NANOS) {
+        // The removal commits only if the slot table is unchanged, and no slot move was added or
+        // changed.
         StateChange removal =
             new StateChange(state)
                 .requireUnchanged(StateKeys.SLOTS)

@@ -21,10 +21,10 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Executes a request to raise the maximum value size. The limit is raised in every group first, and
- * only then in the cluster settings, which balancers watch and new groups start from. A balancer
- * therefore never admits a value that some group would reject. All methods and callbacks must run
- * on the same serial executor.
+ * Executes a request to raise the maximum value size. The limit is raised first in every group that
+ * owns slots (kind {@code KV}), and only then in the cluster settings, which balancers watch and
+ * new groups start from. A balancer therefore never admits a value that some group would reject.
+ * All methods and callbacks must run on the same serial executor.
  */
 final class LimitRaiser {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);

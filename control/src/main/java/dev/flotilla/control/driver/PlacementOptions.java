@@ -8,7 +8,8 @@ import dev.flotilla.control.planner.PlacementSettings;
  * leader.
  *
  * @param initialSettings the settings from the cluster's configuration file, which are copied into
- *     the metadata group once, at feature level (cluster-wide version) 4 or higher
+ *     the metadata group once, as soon as the cluster's feature level (cluster-wide version)
+ *     supports automatic placement
  * @param health the failure detection settings; the placement settings in the metadata group
  *     override the delays after which a node counts as degraded (persistently slow), recovered or
  *     dead

@@ -59,8 +59,8 @@ final class PlacementRound {
     this.state = state;
     this.reports = reports;
     this.nowMillis = Math.max(1, nowMillis);
-    // A step's cause (its rule and reason) and the timestamps require the feature level
-    // (cluster-wide version) of release 0.3.
+    // The timestamps and a step's cause (the planning rule that produced it, and why) are stored
+    // only from release 0.3's feature level (cluster-wide version) on.
     this.storesCausesAndTimestamps = state.featureLevel() >= Levels.V0_3;
     // The restart permit is the lease that lets one node at a time restart.
     this.change =

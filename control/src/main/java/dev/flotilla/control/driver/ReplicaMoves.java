@@ -58,8 +58,8 @@ final class ReplicaMoves {
 
   /**
    * Requests the outstanding membership changes from the leaders. Moves that have completed or been
-   * abandoned are recorded in {@code round}, which collects the metadata writes of one control loop
-   * iteration.
+   * abandoned are recorded as ended placement steps, successful or not, in {@code round}, which
+   * collects the metadata writes of one control loop iteration.
    */
   void advance(ClusterState state, NodeReports reports, long nowNanos, PlacementRound round) {
     for (GroupSpec spec : state.groupSpecs().values()) {

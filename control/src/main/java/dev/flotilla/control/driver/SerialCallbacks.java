@@ -110,6 +110,10 @@ final class SerialCallbacks {
     };
   }
 
+  /**
+   * Wraps the timer. The clock, the randomness and the registry of periodic tasks' failures ({@link
+   * Tasks}) are passed through.
+   */
   RouterEnvironment wrap(RouterEnvironment environment) {
     return new RouterEnvironment(
         environment.ticker(),

@@ -43,7 +43,7 @@ public final class HealthReporter {
    */
   private static final int FSYNC_OUTLIERS = 3;
 
-  // Indexes into the totals array. The fsync histogram starts at FSYNCS.
+  // Indexes into the totals array. TIMERS counts ticks, and the fsync histogram starts at FSYNCS.
   private static final int TIMERS = 0;
   private static final int LATE_TIMERS = 1;
   private static final int GC_NANOS = 2;
@@ -56,7 +56,10 @@ public final class HealthReporter {
   private final int self;
   private final Supplier<Optional<ClusterState>> state;
   private final NodeCounters counters;
+
+  /** The clock, timer and random generator. */
   private final RouterEnvironment environment;
+
   private final PeriodicTask sendTask;
   private final PeriodicTask sampleTask;
   private final HealthSettings settings;

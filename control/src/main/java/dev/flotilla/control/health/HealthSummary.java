@@ -18,7 +18,7 @@ public record HealthSummary(
     int score, String state, String symptom, String reason, long sinceMillis) {
 
   public static HealthSummary of(NodeHealth health) {
-    // The mark is the node's health record in the metadata group.
+    // The node's health record in the metadata group. "Silent" means unresponsive.
     HealthMark storedHealth = health.storedHealth();
     return new HealthSummary(
         health.score().value(),

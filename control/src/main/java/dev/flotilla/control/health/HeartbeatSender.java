@@ -45,7 +45,12 @@ final class HeartbeatSender {
             node, _ -> new HeartbeatLink(node, address, calls, ticker, settings)));
   }
 
-  /** Sends a heartbeat on each link that has none in flight. */
+  /**
+   * Sends a heartbeat on each link that has none in flight.
+   *
+   * @param heartbeat builds the message from the link's report: its statistics of recently
+   *     answered, late and lost heartbeats
+   */
   void send(Function<LinkReport, LinkHeartbeat> heartbeat) {
     links.values().forEach(link -> link.send(heartbeat.apply(link.report())));
   }

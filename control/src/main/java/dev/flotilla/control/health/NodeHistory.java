@@ -79,8 +79,9 @@ final class NodeHistory {
   }
 
   /**
-   * Returns whether the node has had no recent pause or outage. Balancers also lose contact with a
-   * node that pauses, and need some time to reconnect.
+   * Returns whether the node has had no recent process pause or outage. Balancers also lose contact
+   * with a node that pauses, and need some time to reconnect. The paused share is the fraction of
+   * the node's recent timers that fired late.
    */
   private boolean isStable() {
     return lastStatus != null

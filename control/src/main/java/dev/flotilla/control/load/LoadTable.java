@@ -94,6 +94,8 @@ public final class LoadTable {
   }
 
   private final EnumMap<LoadKind, Map<Subject, Sums>> kinds = new EnumMap<>(LoadKind.class);
+
+  /** The number of operations in each bucket of the latency histogram. */
   private double[] latencies = {};
 
   /**

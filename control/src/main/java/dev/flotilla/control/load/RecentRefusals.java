@@ -10,9 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * The Redis commands that were recently refused for exceeding a limit. Only the newest refusal for
- * each command and limit is kept, so a client that keeps retrying cannot displace other entries.
- * Thread-safe.
+ * The Redis commands that were recently refused for exceeding a limit, such as that on memory, time
+ * or value size. Only the newest refusal for each command and limit is kept, so a client that keeps
+ * retrying cannot displace other entries. Thread-safe.
  */
 public final class RecentRefusals {
   public static final int RETENTION_MINUTES = 10;

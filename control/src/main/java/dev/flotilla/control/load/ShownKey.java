@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * @param cut whether the name is truncated
  * @param group the group that stores the key, or null if unknown, as for an operation that lists
  *     keys
- * @param slot the key's slot, or null if the key is not sharded (as in the etcd API) or its name is
- *     not shown in full
+ * @param slot the key's slot, or null if its name is not shown in full or it belongs to the etcd
+ *     API, whose keys have no slots
  */
 public record ShownKey(
     @Nullable String key,

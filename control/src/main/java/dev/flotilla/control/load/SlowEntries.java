@@ -23,8 +23,9 @@ public final class SlowEntries {
   private int maxEntries = MAX_ENTRIES;
 
   /**
-   * Applies the settings, and clears the log if they have a newer generation. Returns false, and
-   * does nothing, if they predate the last reset.
+   * Applies the cluster-wide slow log settings. A reset arrives as settings with a newer
+   * generation, and clears the log. Returns false, and does nothing, if they predate the last
+   * reset.
    */
   public boolean applySettings(SlowSettings settings) {
     if (settings.getGeneration() < generation) {

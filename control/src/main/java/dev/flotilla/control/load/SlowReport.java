@@ -38,7 +38,7 @@ public record SlowReport(
    * @param user the user's name, or null if the caller was not authenticated
    * @param partMicros the time spent in each phase, omitting phases that took none
    * @param cause the longest phase
-   * @param restarts how many times the operation was restarted
+   * @param restarts how many times the balancer retried the operation
    * @param explanation a sentence that describes the longest phase
    */
   public record Entry(

@@ -62,5 +62,6 @@ public record TopReport(
 
   public record Named(String name, Rates rates) {}
 
+  /** The load on one key, whose name is redacted unless the caller may read the key. */
   public record Key(ShownKey name, Rates rates) {}
 }

@@ -28,7 +28,10 @@ final class MoveAttempt {
   private static final long TAKEOVER_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final MoveContext context;
+
+  /** Stores each move's phase in the metadata group. */
   private final MoveRecords records;
+
   private final MoveListener listener;
   private final CompletableFuture<@Nullable Void> slotsAvailable = new CompletableFuture<>();
   private Move move;
@@ -142,6 +145,7 @@ final class MoveAttempt {
           slotsAvailable.complete(null);
         })
         .thenCompose(_ -> {
+          // Update the measured throughput of moves, from which the remaining time is estimated.
           if (committed && startNanos.isPresent()) {
             context
                 .rateEstimator()

@@ -31,7 +31,10 @@ final class MovePreparation {
   private static final int MAX_SURVEY_STEPS = 4_096;
 
   private final MoveContext context;
+
+  /** Sends the move's requests to the groups. */
   private final MoveCalls calls;
+
   private final Move proposed;
   private List<Integer> slots;
   private ByteString cursor = ByteString.EMPTY;
@@ -114,6 +117,7 @@ final class MovePreparation {
   }
 
   private CompletableFuture<Boolean> onSurveyResult(MoveResult result) {
+    // The size limit of this move, which may be lower under client load.
     long maxBytes = context.rateEstimator().maxBytes(context.throttle().isUnderLoad(proposed));
     for (SlotSize size : calls.requireOk(proposed.getSource(), result).getSizesList()) {
       if (size.getSlot() != currentSlot.getSlot()) {

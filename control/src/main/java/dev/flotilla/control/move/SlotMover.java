@@ -43,6 +43,8 @@ public final class SlotMover {
   private final MoveOptions options;
   private final MoveContext context;
   private final MoveRecords records;
+
+  /** Catches and reports the failures of {@link #plan}, for which {@code run} returns false. */
   private final PeriodicTask planning;
 
   // Both maps are keyed by source group.

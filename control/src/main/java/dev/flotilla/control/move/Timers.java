@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
 final class Timers {
   private static final long FIRST_BACKOFF_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  /** Supplies the clock, the timer and the random generator. */
   private final RouterEnvironment environment;
 
   Timers(RouterEnvironment environment) {

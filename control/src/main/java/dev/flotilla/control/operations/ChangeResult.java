@@ -3,8 +3,8 @@ package dev.flotilla.control.operations;
 import java.util.List;
 
 /**
- * The result of an administrative change or its dry run. The numbers are estimates for all data
- * that has to be migrated afterwards.
+ * The result of an administrative change or its dry run. The {@code slots}, {@code bytes} and
+ * {@code seconds} are estimates for all data that has to be migrated afterwards.
  *
  * @param summary a one-sentence description of the change
  * @param changed whether the change was stored; false for a dry run, or if the desired state

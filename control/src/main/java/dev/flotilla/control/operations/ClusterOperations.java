@@ -236,7 +236,8 @@ public final class ClusterOperations {
 
   /**
    * Computes a change from the current state and commits it, retrying on conflict. A dry run skips
-   * the commit.
+   * the commit. A {@link PreparedChange} holds the metadata writes, and a summary of their effect
+   * for the operator.
    */
   private CompletableFuture<PreparedChange> commitWithRetries(
       int attempt,

@@ -48,7 +48,10 @@ final class GroupChanges {
   private static final Pattern TRAILING_NUMBER = Pattern.compile("\\d{1,5}$");
 
   private final ClusterState state;
+
+  /** The status that each node reported in one poll. */
   private final NodeReports reports;
+
   private final ChangeOptions options;
   private final long nowMillis;
   private final StateChange change;
@@ -230,6 +233,7 @@ final class GroupChanges {
       checkDisks(after, transfers);
       enableSlotMigration();
       change.put(
+          // The record from which the migration's progress and remaining time are computed.
           Resharding.newBuilder()
               .setStartedAtMillis(nowMillis)
               .setSlots(transfers.slots())

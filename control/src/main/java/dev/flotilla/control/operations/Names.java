@@ -44,6 +44,9 @@ final class Names {
     return spec != null ? spec.getName() : group != null ? group.getName() : "g" + id;
   }
 
+  /**
+   * Returns a node's lifecycle state, or "paused" if an operator has put it in maintenance mode.
+   */
   static String stateOf(NodeSpec node) {
     return node.getPaused() && node.getState() == NodeState.NODE_STATE_ACTIVE
         ? "paused"

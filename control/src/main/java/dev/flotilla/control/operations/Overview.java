@@ -49,8 +49,9 @@ public record Overview(
   /**
    * A Raft group.
    *
-   * @param kind {@code kv} for sharded keys, or {@code mvcc} for an etcd-style store
-   * @param state {@code founding} (bootstrapping), {@code active} or {@code draining}
+   * @param kind {@code kv} for a group that can own slots, or {@code mvcc} for an etcd-style store
+   * @param state {@code founding} (bootstrapping), {@code active} or {@code draining} (being
+   *     removed)
    * @param weight the group's relative share of the slots
    * @param wantedSlots the number of slots that the group will own once all migrations are done
    * @param leader the name of the leader's node, or null if unknown
@@ -71,7 +72,8 @@ public record Overview(
   /**
    * A node.
    *
-   * @param state {@code active}, {@code paused} or {@code draining}
+   * @param state {@code active}, {@code paused} (in maintenance) or {@code draining} (being
+   *     removed)
    * @param answers whether the node responded to the status request
    * @param groups the groups that have a replica on the node
    * @param health the node's health, or null in a response from a balancer of release 0.2

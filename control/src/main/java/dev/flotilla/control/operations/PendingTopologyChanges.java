@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 /**
  * Describes for operators the topology changes in progress, and what blocks them: groups that are
  * bootstrapping ({@code FOUNDING}) or being removed, replica moves, and node removals. Slot
- * migrations are reported separately.
+ * migrations are reported separately. A group's or node's spec is its desired state, and the {@link
+ * NodeReports} hold the status that each node reported in one poll.
  */
 final class PendingTopologyChanges {
   private PendingTopologyChanges() {}

@@ -21,6 +21,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param summary a one-sentence description of the requested change, or empty if none was requested
  * @param changed whether the change was stored; false for a dry run, or if nothing needed to change
+ * @param paused whether an operator has paused the planner
  * @param pinned the groups whose replicas move only off dead or draining nodes
  * @param steps the plan after the change: the running steps, followed by the starting and waiting
  *     ones in order of urgency

@@ -21,8 +21,9 @@ import java.util.TreeSet;
 
 /**
  * Determines which groups would lose their quorum if a site (data centre) failed, and which could
- * lose acknowledged writes because that site holds a majority of their voters. This class performs
- * no I/O.
+ * lose acknowledged writes because that site holds a majority of their voters. Each node has a zone
+ * (failure domain), and the {@code sites} setting lists the zones that are data centres. This class
+ * performs no I/O.
  */
 final class SiteLossAnalysis {
   /**

@@ -37,7 +37,8 @@ final class ColocationPenalty {
 
   /**
    * Returns the penalty of a group's voters. A {@link DraftNode} is the placement planner's model
-   * of a node.
+   * of a node. Its {@code zone} is 0 if it has none, and its {@code siteRank} is 0 in the most
+   * preferred site.
    */
   int of(List<DraftNode> voters) {
     return afterMove(voters, null, null);

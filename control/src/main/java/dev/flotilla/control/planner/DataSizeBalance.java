@@ -24,7 +24,10 @@ final class DataSizeBalance {
   private final Draft draft;
   private final SafetyLimits limits;
   private final PlacementSettings settings;
+
+  /** The groups on the ring. Only KV groups own slots; the others are etcd-style stores. */
   private final List<DraftGroup> ringGroups;
+
   private final long totalBytes;
   private final double bytesPerWeight;
 
@@ -143,7 +146,9 @@ final class DataSizeBalance {
 
   /**
    * Blocks the cluster's first slot migration while Java clients of release 0.1 may be in use,
-   * because they cannot follow a slot to another group.
+   * because they cannot follow a slot to another group. The setting {@code balanceBytes} is "auto"
+   * by default, which assumes such clients in any upgraded cluster. With "true", only connected
+   * clients count.
    */
   private Optional<String> checkOldClients() {
     ClusterState state = draft.state;

@@ -15,6 +15,8 @@ final class DestinationSelector {
   private final List<DraftNode> candidates;
   private final SafetyLimits limits;
   private final SiteRule sites;
+
+  /** Scores how much a group's voters share zones or machines; 0 is the best spread. */
   private final ColocationPenalty colocationPenalty;
 
   DestinationSelector(Draft draft, SafetyLimits limits) {

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The working model from which replica and leader placement is planned. Placement rules add steps
  * (replica moves and leadership transfers), and the draft shows the cluster as it will be once the
- * running steps, and those planned so far, are done.
+ * running steps, and those planned so far, are done. A spec is the stored desired state of a node
+ * or group; a group's spec includes its running steps.
  */
 final class Draft {
   /** The maximum number of steps that a rule plans ahead if it only optimizes the placement. */

@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
 final class DraftGroup {
   final int id;
   final String name;
+
+  /** The group's desired state, as stored in the cluster's metadata. */
   final GroupSpec spec;
 
   /** The voters after all steps planned so far. */
@@ -52,6 +54,7 @@ final class DraftGroup {
     return voters.contains(node) || learners.contains(node);
   }
 
+  /** Returns whether the group is neither being bootstrapped nor being removed. */
   boolean isActive() {
     return spec.getState() == GroupState.GROUP_STATE_ACTIVE;
   }

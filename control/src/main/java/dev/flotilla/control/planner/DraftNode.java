@@ -24,15 +24,15 @@ final class DraftNode {
 
   final boolean reachable;
 
-  /** A number that identifies the node's zone, or 0 if the node has no zone. */
+  /** A number that identifies the node's zone (failure domain), or 0 if the node has no zone. */
   final int zone;
 
   /** A number that is equal for nodes whose addresses have the same host. */
   final int machine;
 
   /**
-   * The position of the node's site (data centre) in the order of preference, starting at 0. All
-   * nodes have rank 0 if no sites are configured.
+   * The position of the node's site (a zone that is a data centre) in the order of preference,
+   * starting at 0. All nodes have rank 0 if no sites are configured.
    */
   final int siteRank;
 

@@ -23,6 +23,10 @@ public final class NodeSelector {
 
   private final DestinationSelector targets;
 
+  /**
+   * Creates a selector from the cluster's stored metadata and the status that each node reported in
+   * one poll.
+   */
   public NodeSelector(ClusterState state, NodeReports reports) {
     draft = new Draft(state, reports, HealthView.fromPoll(state, reports));
     targets =
@@ -55,8 +59,9 @@ public final class NodeSelector {
   }
 
   /**
-   * Selects the best node for a replica that leaves the node {@code from}, without giving any site
-   * a majority of the voters. The replica is counted in later selections.
+   * Selects the best node for a replica that leaves the node {@code from} (0 for an additional
+   * replica), without giving any site a majority of the voters. The replica is counted in later
+   * selections.
    */
   public Optional<NodeSpec> selectReplacement(int from, Collection<Integer> others, long bytes) {
     Optional<DraftNode> best =

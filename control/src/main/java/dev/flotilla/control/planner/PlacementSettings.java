@@ -139,6 +139,7 @@ public final class PlacementSettings {
     this.explicit = explicit;
   }
 
+  /** Reads the settings from the record in which the cluster's metadata stores them. */
   public static PlacementSettings of(Placement record) {
     SortedMap<String, String> explicit = new TreeMap<>();
     record.getSettingsList().forEach(setting -> explicit.put(setting.getKey(), setting.getValue()));
@@ -198,6 +199,7 @@ public final class PlacementSettings {
     return Durations.parse(value(key));
   }
 
+  /** Returns whether an operator has paused automatic placement. */
   public boolean paused() {
     return Booleans.parse(value(Key.PAUSED));
   }
@@ -260,6 +262,7 @@ public final class PlacementSettings {
     return Integer.parseInt(value(Key.MAX_MOVES));
   }
 
+  /** Returns how full a node's disk may become by receiving a replica. */
   int maxDiskPercent() {
     return Integer.parseInt(value(Key.MAX_DISK_PERCENT));
   }

@@ -35,6 +35,8 @@ public final class Planner {
     VoterRules voters = new VoterRules(draft, limits, settings);
     LeaderRules leaders = new LeaderRules(draft, limits);
 
+    // A degraded node is persistently slow, and a paused one is in maintenance. A site is a data
+    // centre.
     leaders.moveOffDegradedOrPaused();
     leaders.moveToPreferredSite();
     voters.replaceDeadReplicas();
@@ -42,6 +44,7 @@ public final class Planner {
     voters.spreadOverFailureDomains();
     SortedSet<Integer> unbalancedGroups = new DataSizeBalance(draft, limits, settings).plan();
     new ReplicaBalance(draft, limits).plan();
+    // With colocation, groups that have the same voters are led by the same node.
     leaders.balance(settings.colocatesLeaders());
     return new Plan(
         List.copyOf(draft.running), List.copyOf(draft.steps), drained, unbalancedGroups);

@@ -92,10 +92,10 @@ final class ReplicaBalance {
   }
 
   /**
-   * Returns whether the move is allowed. The group must be active (neither bootstrapping nor being
-   * removed). An operator must not have pinned the group to its nodes, or configured the two nodes
-   * in different pools. The move must neither concentrate the voters in fewer zones or machines nor
-   * give one site (data centre) a majority.
+   * Returns whether the move is allowed. The group must be active, which means neither
+   * bootstrapping nor being removed, and an operator must not have pinned it to its nodes. Both
+   * nodes must be in the same pool, a configured set of nodes within which replicas move. The move
+   * must neither concentrate the voters in fewer zones or machines nor give one site a majority.
    */
   private boolean mayMove(DraftGroup group, DraftNode from, DraftNode to) {
     return group.isActive()

@@ -366,6 +366,7 @@ final class SafetyLimits {
         : ALLOWED;
   }
 
+  /** Blocks steps for a pinned group, whose nodes an operator has chosen. */
   static Optional<String> checkNotPinned(DraftGroup group) {
     return group.spec.getPinned()
         ? blocked("%1$s is pinned to its nodes; run flotilla placement unpin %1$s", group.name)
@@ -377,7 +378,8 @@ final class SafetyLimits {
    */
   Optional<String> checkMembershipCooldown(DraftGroup group) {
     var layout = draft.state.groups().get(group.id);
-    // A membership change that has no recorded timestamp yet counts as having just happened.
+    // The layout has the current membership, and the spec the log index of the last change that was
+    // timestamped. A newer change counts as having just happened.
     boolean unrecorded =
         layout != null && layout.getMembers().getIndex() != group.spec.getMembersIndex();
     long changedMillis = unrecorded ? nowMillis : group.spec.getMembersChangedAtMillis();

@@ -76,6 +76,8 @@ final class VoterRules {
     Optional<String> blocked =
         checkNotInMaintenance(node)
             .or(() -> checkDeclaredDead(node))
+            // Steps that no operator has requested wait while placement is paused or many nodes are
+            // down.
             .or(limits::checkAutomaticStepsAllowed)
             .or(() -> SafetyLimits.checkMembershipSettled(group))
             .or(() -> checkNotSurplusLearner(group, node));
@@ -231,6 +233,7 @@ final class VoterRules {
             .checkNonUrgentStepsAllowed()
             .or(limits::checkNoUrgentMoves)
             .or(() -> checkNonUrgentMove(limits, group))
+            // A node that has just started is still slow, and may fail again.
             .or(() -> limits.checkUptime(to))
             .or(() -> SafetyLimits.checkNoIncomingSnapshot(to))
             .or(limits::checkMoveLimit);

@@ -28,6 +28,7 @@ final class GroupEviction {
   /**
    * An eviction in progress.
    *
+   * @param search the query with which the group's leader selects the next keys to evict
    * @param sinceNanos the time since which the group has continuously exceeded its goals for the
    *     quota
    * @param initialBytes the group's usage at that time

@@ -182,6 +182,7 @@ public final class QuotaEnforcer {
     long limit = quota.getBytes() + quota.getAllowanceBytes();
     long sum = reports.values().stream().mapToLong(report -> report.usage(prefix).getBytes()).sum();
     long unevictable = quota.getEvicts() ? 0 : sum;
+    // Such a quota evicts only keys with a TTL. The other keys are called persistent.
     if (quota.getOnlyVolatile()) {
       unevictable =
           reports.values().stream().mapToLong(report -> report.persistentBytes(prefix)).sum();

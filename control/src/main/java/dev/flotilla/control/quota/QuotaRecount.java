@@ -72,6 +72,10 @@ final class QuotaRecount {
         : Optional.of(new StateChange(state).put(StateKeys.QUOTAS, next.build()));
   }
 
+  /**
+   * Returns whether a group has been told to maintain the exact count too ({@code recounts}), and
+   * has finished counting.
+   */
   private static boolean hasBothCounts(QuotaUse usage) {
     return usage.getRule().getRecounts() && !usage.getCounting() && usage.hasExactBytes();
   }

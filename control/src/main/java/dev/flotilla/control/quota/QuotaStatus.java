@@ -48,7 +48,10 @@ public record QuotaStatus(
     return evicts ? persistentBytes : usedBytes;
   }
 
-  /** Returns whether writes are rejected only because eviction has fallen behind. */
+  /**
+   * Returns whether writes are rejected only because eviction has fallen behind. That happens only
+   * above twice the limit.
+   */
   public boolean evictionLags() {
     return full
         && evicts

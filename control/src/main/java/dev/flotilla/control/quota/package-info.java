@@ -19,8 +19,9 @@
  * and the result of recounting usage after an upgrade that changes how sizes are measured ({@code
  * QuotaRecount}). A goal is the number of bytes to keep, so a duplicated step evicts nothing extra.
  * Enforcement fails open: the full state expires after ten seconds unless it is renewed, so writes
- * continue without an enforcer. A group that is unresponsive or still counting its existing keys
- * can only make the sum too low, once its last report is ten seconds old.
+ * continue without an enforcer. An unresponsive group's last report counts for ten seconds. After
+ * that, the group can only make the sum too low, as can a group that is still counting its existing
+ * keys.
  */
 @NullMarked
 package dev.flotilla.control.quota;

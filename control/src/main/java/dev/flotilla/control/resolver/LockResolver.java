@@ -82,6 +82,10 @@ public final class LockResolver implements AutoCloseable {
   private final Supplier<Layout> layout;
   private final RouterEnvironment environment;
   private final Executor serial;
+
+  /**
+   * Sends requests to group leaders through {@link #groups}, with a concurrency limit per group.
+   */
   private final ResolverCalls calls;
 
   /** Wraps each round to report its failure. */

@@ -137,6 +137,9 @@ public record RestartRule(ClusterView view) {
 
   /**
    * Returns why the restart is not complete, such as {@code is behind in g1}, or empty if it is.
+   *
+   * @param restart the record of the restart, with the pid and uptime that the node's process had
+   *     when it began
    */
   public Optional<String> incompleteReason(Restart restart) {
     int id = restart.getNode();

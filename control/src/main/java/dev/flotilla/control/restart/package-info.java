@@ -8,7 +8,8 @@
  * written by compare-and-set. The record is read before the view is taken. A successful write
  * therefore proves that no other restart began in between, even one that has since ended.
  *
- * <p>The record is an ordinary key, so the protocol also works with nodes of earlier releases.
+ * <p>The record is just a key and needs no special support from the nodes, so the protocol also
+ * works with nodes of earlier releases.
  */
 @NullMarked
 package dev.flotilla.control.restart;

@@ -55,7 +55,11 @@ public final class Ring {
     }
   }
 
-  /** Returns the slot table that the ring of the given groups produces. */
+  /**
+   * Returns the slot table that the ring of the given groups produces.
+   *
+   * @param epoch the table's version number
+   */
   public static SlotTable table(List<RingGroup> groups, long epoch) {
     Ring ring = new Ring(groups);
     return SlotTable.ofOwners(

@@ -44,7 +44,10 @@ public final class EtcdSnapshotFile {
   private static final int BLOCK_BYTES = 512;
   private static final int DIGEST_BYTES = 32;
   private static final int MAX_HEADER_BYTES = 16 << 20;
+
+  /** The size of the pieces in which a checkpoint's files are fetched. */
   private static final int PART_BYTES = 64 << 20;
+
   private static final int BUFFER_BYTES = 256 << 10;
 
   /** The valid file names. Names are used as paths, so the pattern must prevent path traversal. */

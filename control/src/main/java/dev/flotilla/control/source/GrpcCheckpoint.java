@@ -12,7 +12,8 @@ import java.util.function.Function;
 
 /**
  * A checkpoint on a remote node, read over gRPC in parts (byte ranges of its files) for a backup.
- * Periodic keep-alive calls pin the checkpoint on the node until this object is closed.
+ * Periodic keep-alive calls pin the checkpoint on the node until this object is closed. The
+ * "source" in type names is the cluster that is being backed up.
  */
 final class GrpcCheckpoint implements SourceCheckpoint {
   private static final Duration KEEP_ALIVE_INTERVAL = Duration.ofSeconds(10);

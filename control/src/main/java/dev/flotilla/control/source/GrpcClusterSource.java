@@ -88,6 +88,8 @@ public final class GrpcClusterSource implements ClusterSource {
   @Override
   public WriterLease acquireWriterLease(String target, String name, Duration ttl)
       throws SourceException {
+    // The name identifies the lease holder to operators. The random token makes its requests safe
+    // to repeat.
     UpdateRecordRequest requestTemplate =
         UpdateRecordRequest.newBuilder()
             .setTarget(target)

@@ -9,8 +9,8 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.FutureTask;
 
 /**
- * An input stream over remote bytes with read-ahead. Several chunks are fetched concurrently, so
- * that their round trips overlap.
+ * An input stream with read-ahead over bytes from a backup's source, the cluster being backed up.
+ * Several chunks are fetched concurrently, so that their round trips overlap.
  */
 final class ReadAheadStream extends InputStream {
   /** Fetches a range of the bytes. Called concurrently from several threads. */

@@ -13,6 +13,9 @@ final class Renewal implements AutoCloseable {
     void run() throws SourceException;
   }
 
+  /**
+   * Runs the renewals, and reports their failures to the process-wide registry of background tasks.
+   */
   private final PeriodicTask task = Tasks.PROCESS.named("backup-renewal");
 
   /**

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.concurrent.ThreadLocalRandom;
 
 /**
- * Retries a backup's gRPC call with exponential backoff until the call succeeds, fails permanently
- * or times out.
+ * Retries a backup's gRPC call to its source (the cluster being backed up) with exponential backoff
+ * until the call succeeds, fails permanently or times out.
  */
 final class SourceRetries {
   private static final Duration INITIAL_BACKOFF = Duration.ofMillis(50);

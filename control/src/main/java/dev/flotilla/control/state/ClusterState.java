@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * An immutable snapshot of the cluster's metadata, parsed from a {@link MetaCopy} (the metadata
  * group's keys and values at one revision). Which records exist depends on the feature level, the
- * cluster-wide version that enables new formats. Level 2 is that of release 0.1.
+ * cluster-wide version that enables new formats. Level 2, that of release 0.1, has a fixed set of
+ * groups and nodes. Level 4 adds automatic repair and balancing.
  */
 public final class ClusterState {
   private final MetaCopy copy;

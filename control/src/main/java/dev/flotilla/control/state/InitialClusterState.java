@@ -27,7 +27,8 @@ import java.util.TreeMap;
  * {@link GroupSpec} (its desired state).
  *
  * @param layout the groups, their members and the slot assignment
- * @param ring the groups that store sharded keys, with their weights on the consistent-hash ring
+ * @param ring the groups that own slots (kind {@code KV}, as opposed to the etcd-style {@code
+ *     MVCC}), with their weights on the consistent-hash ring
  * @param nodes the configured nodes. Each adds the id of its data directory later, when it
  *     registers
  */

@@ -107,7 +107,7 @@ public final class StateChange {
 
   /**
    * Returns the state after this change has committed at the given revision, assuming no other
-   * writes.
+   * writes. A {@link MetaCopy} holds the raw keys and values from which a state is parsed.
    */
   public ClusterState result(long revision) {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(baseState.rawEntries().entries());

@@ -8,6 +8,7 @@ public final class StateKeys {
   /** The common prefix, which lets a watcher read all records at a single revision. */
   public static final String PREFIX = "layout/";
 
+  /** The assignment of slots to groups. */
   public static final String SLOTS = PREFIX + "slots";
 
   /** The feature level, which is the cluster-wide version that enables new formats. */
@@ -24,7 +25,9 @@ public final class StateKeys {
   /** The settings of automatic replica and leader placement. */
   public static final String PLACEMENT = PREFIX + "placement";
 
-  /** The storage quotas. The key is written from feature level 6 on, and is never deleted. */
+  /**
+   * The storage quotas, which release 0.5 (feature level 6) introduced. The key is never deleted.
+   */
   public static final String QUOTAS = PREFIX + "quotas";
 
   /** The maximum value size that is being rolled out to the groups, from feature level 6 on. */

@@ -6,8 +6,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Reads and changes the cluster state in the metadata group. Futures fail with a {@link
- * MetaException}.
+ * Reads and changes the cluster state (the records of its nodes, groups and slots), which a
+ * dedicated Raft group, the metadata group, stores. Futures fail with a {@link MetaException}.
  */
 public interface StateStore {
   /** Reads the current state linearizably. */

@@ -199,9 +199,9 @@ final class CutCoordinatorTest implements CutCalls {
             .put(spec.toBuilder().setState(GroupState.GROUP_STATE_REMOVED).build())
             .delete(StateKeys.GROUPS + 7));
     assertVoid(with, "added or removed");
-    // It may have existed at the cut, although neither state has it.
+    // The group may have existed at the cut, although it is in neither the old nor the new state.
     assertVoid(before, "added or removed");
-    // Its replicas may still run.
+    // The removed group is left out, although its replicas may still be running.
     assertThat(attempt(cluster.state).join().getGroupsCount()).isEqualTo(3);
   }
 

@@ -26,7 +26,7 @@ final class ChangingClusterViewTest {
   private ClusterView before = ClusterView.EMPTY;
   private long atMillis = 1_000_000;
 
-  /** Without what meta records. */
+  /** Builds a view from the nodes' statuses, without the metadata group's state. */
   private ClusterView poll() {
     Map<String, NodeAnswer> answers = new HashMap<>();
     for (int node = 1; node <= 6; node++) {
@@ -105,7 +105,7 @@ final class ChangingClusterViewTest {
 
   @Test
   void aNodeThatIsDownIsNoSpareButAFinding() {
-    cluster.down.add(4); // before the first poll, which so does not learn its name
+    cluster.down.add(4); // before the first poll, so no poll learns the node's name
     assertThat(poll().withState(cluster.state).spareNodes()).containsExactly("n5", "n6");
 
     cluster.down.add(5);

@@ -70,7 +70,7 @@ final class ClusterMonitorTest {
     assertThat(lost.groups()).hasSize(1);
   }
 
-  /** Nodes that answer at once; those that are not hosted are silent. */
+  /** Fake nodes that respond immediately. Addresses not in {@code hosted} are unreachable. */
   private static final class Nodes implements ClusterAdmin {
     final Map<String, NodeStatus> hosted = new HashMap<>();
     final List<String> asked = new ArrayList<>();

@@ -23,7 +23,7 @@ import java.util.Map;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Groups of the nodes 1 to 5; the first that answers leads. */
+/** Uses groups on nodes 1 to 5. By default, a group's first responding member is its leader. */
 final class DiagnosisTest {
   private final List<GroupView> groups = new ArrayList<>();
   private final Map<Integer, NodeStatus.Builder> nodes = new LinkedHashMap<>();
@@ -396,7 +396,10 @@ final class DiagnosisTest {
                 + " add voters until each has three");
   }
 
-  /** As the leader of g1 reports it once n3 has come back with an empty folder. */
+  /**
+   * Makes g1's leader report n3 as a learner, as it would after n3 returned with an empty data
+   * directory.
+   */
   private void demoteThirdNode(long sinceContactMillis) {
     ReplicaStatus.Builder leader = nodes.get(1).getReplicasBuilder(0).setMembershipIndex(5);
     for (int node = 1; node <= 3; node++) {

@@ -23,7 +23,7 @@ class ClusterDriverTest {
   private static final ChangeOptions NOW = ChangeOptions.DEFAULT;
   private static final Duration A_WHILE = Duration.ofSeconds(10);
 
-  /** Slots are moved by the test. */
+  /** Groups that never respond, so that slots move only when the test moves them. */
   static final GroupCalls SILENT_GROUPS =
       new GroupCalls() {
         @Override

@@ -46,7 +46,7 @@ final class NodeAgentTest implements NodeAgent.Node, RouterEnvironment.Timer {
     return tasks;
   }
 
-  /** Of the node without replicas. */
+  /** Returns the status of node 4, which has no replicas. */
   @Override
   public CompletableFuture<NodeStatus> status() {
     return cluster.status(4, "").thenApply(Optional::orElseThrow);

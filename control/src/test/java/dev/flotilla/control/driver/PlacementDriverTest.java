@@ -66,7 +66,10 @@ class PlacementDriverTest {
     cluster.operations.setPlacement(Map.of(key, value), false).join();
   }
 
-  /** Without the leaders, which wait throughout: these nodes have just started. */
+  /**
+   * Returns what each step waits for. Omits leader balancing, which always waits because the nodes
+   * have just started.
+   */
   private List<String> waits() {
     return cluster.operations.placement().join().steps().stream()
         .filter(step -> !step.rule().equals("leaders"))
@@ -171,7 +174,7 @@ class PlacementDriverTest {
     assertThat(cluster.operations.placement().join().paused()).isTrue();
   }
 
-  /** These nodes have no agent, so nobody follows the order. */
+  /** The fake nodes have no agent, so the requested transfer is never executed. */
   @Test
   void aTransferThatDoesNotHappenIsGivenUpAndTriedAgain() {
     drive();
@@ -242,7 +245,10 @@ class PlacementDriverTest {
     assertThat(waits()).containsExactly("slots are moving already");
   }
 
-  /** One large slot goes to the other group, whose bytes are then too many. */
+  /**
+   * One large slot moves and makes the other group too large. The planner must not reverse the step
+   * unless the total size changes.
+   */
   @Test
   void aShareTurnsRoundOnlyForOtherData() {
     cluster.bytes.putAll(Map.of(1, 3 * GIB, 2, GIB));

@@ -112,7 +112,8 @@ final class ReplicaPlanTest {
 
   @Test
   void theFirstMembersOfTheFileDeleteNoFounder() {
-    // The migration from format 1 founds a group on other nodes than the file names.
+    // The migration from format 1 bootstraps a group on different nodes than the cluster file
+    // lists.
     ClusterState fromFile = state(spec(GroupState.GROUP_STATE_ACTIVE), 0, 0, 1, 3);
     NodeStatus.Builder node = NodeStatus.newBuilder().setNode(NODE);
     ReplicaStatus.Builder replica =

@@ -6,7 +6,9 @@ import dev.flotilla.proto.health.v1.LinkReport;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** The links of node 3 become 110 ms longer for good. */
+/**
+ * Tests health detection when the round-trip time of node 3's links permanently grows by 110 ms.
+ */
 class DistantLinksTest {
   private static HealthScene afterRouteGrew(long millis) {
     HealthScene scene = new HealthScene(1, 3, 1, (_, _) -> 0, (_, _) -> millis);

@@ -17,7 +17,10 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** With the default settings. The driver runs on node 1 unless a test moves it. */
+/**
+ * Tests failure detection with the default settings. The driver runs on node 1 unless a test moves
+ * it.
+ */
 final class HealthMonitorTest {
   private static final int SEEDS = 8;
 

@@ -31,7 +31,7 @@ final class HealthScene {
   static final int OTHER_BALANCER = 102;
   static final long MILLIS = 1_000_000;
 
-  /** Stopped for 150 ms of every 200. */
+  /** A pause schedule that stops a process for 150 ms of every 200 ms. */
   static final LongUnaryOperator STUTTER =
       nanos -> Math.max(nanos, nanos - nanos % (200 * MILLIS) + 150 * MILLIS);
 
@@ -40,10 +40,15 @@ final class HealthScene {
   final List<BalancerHeartbeats> balancers = new ArrayList<>();
   final Map<Integer, FixedCounters> counters = new TreeMap<>();
 
-  /** By process: the first moment from a given one at which it runs. */
+  /**
+   * The pause schedule of each process, which maps a time to the earliest time from then on at
+   * which the process runs.
+   */
   final Map<Integer, LongUnaryOperator> pauses = new TreeMap<>();
 
-  /** The chance that a heartbeat from one process to another is lost; 1 = the link is cut. */
+  /**
+   * The probability that a heartbeat from one process to another is lost. At 1, the link is down.
+   */
   ToDoubleBiFunction<Integer, Integer> loss;
 
   /** The round trip of a heartbeat from one process to another, in milliseconds. */
@@ -52,7 +57,7 @@ final class HealthScene {
   /** Nodes that run, but do not answer the driver. */
   final Set<Integer> hidden = new TreeSet<>();
 
-  /** Nodes that the leader of the first group takes as heard. */
+  /** Nodes that the first group's leader reports as responsive. */
   final Set<Integer> heardByLeader = new TreeSet<>();
 
   HealthMonitor monitor;
@@ -64,7 +69,7 @@ final class HealthScene {
     this(groups, nodes, seed, (_, _) -> 0);
   }
 
-  /** Twelve seconds after all have started. */
+  /** Starts all processes and runs them for about twelve seconds. */
   HealthScene(int groups, int nodes, long seed, ToDoubleBiFunction<Integer, Integer> firstLoss) {
     this(groups, nodes, seed, firstLoss, (_, _) -> 1);
   }
@@ -214,7 +219,7 @@ final class HealthScene {
     };
   }
 
-  /** Loses this share on all links of these processes. */
+  /** Drops this fraction of the packets on all links of these processes. */
   void losePacketsOf(double share, Integer... processes) {
     Set<Integer> lossy = Set.of(processes);
     loss = (from, to) -> lossy.contains(from) || lossy.contains(to) ? share : 0;
@@ -224,7 +229,7 @@ final class HealthScene {
     return monitor.view().of(node);
   }
 
-  /** As {@code meta} records them. */
+  /** Returns the nodes that the metadata group records as degraded. */
   List<Integer> degraded() {
     return cluster.state.healthMarks().entrySet().stream()
         .filter(mark -> mark.getValue().getDegradedSinceMillis() != 0)

@@ -7,7 +7,7 @@ import dev.flotilla.proto.health.v1.HealthReport;
 import dev.flotilla.proto.health.v1.Symptom;
 import org.junit.jupiter.api.Test;
 
-/** When it counts against a node at once that no balancer reaches it. */
+/** Tests how soon a node is marked as degraded when no balancer can reach it. */
 final class NodeHistoryTest {
   private static final HealthSettings SETTINGS = HealthSettings.DEFAULT;
   private static final Score NO_BALANCER = new Score(0, Symptom.SYMPTOM_NO_BALANCER, "");

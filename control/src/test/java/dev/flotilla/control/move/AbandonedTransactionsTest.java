@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A real resolver, mover and state machines. The test is the coordinator that dies. */
+/**
+ * Tests recovery with a real lock resolver, slot mover and state machines. The test acts as a
+ * transaction coordinator that crashes.
+ */
 @Tag("slow")
 final class AbandonedTransactionsTest implements LockResolver.Node {
   private MoveScene scene = new MoveScene(1);
@@ -223,7 +226,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
         Resolve.newBuilder().setAttempt(txn.attempt).addAllLocks(txn.prepared.getLocksList());
     send(txn.second, Command.newBuilder().setResolve(resolve));
     txn.prepare();
-    // The decision looks young, so the lock is found first.
+    // Clock skew makes the lock look older than the decision, so the resolver finds the lock first.
     scene.group(2).skewMillis = 3_000;
     startResolver();
     pass(1_000);
@@ -329,7 +332,7 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
     pass(450);
     Txn txn = prepared(1, 2);
 
-    // It may wait for 1.9 s, and its steps before and after that take 300 ms each.
+    // The coordinator may wait 1.9 s for a key, and its steps before and after take 300 ms each.
     pass(2_800);
 
     assertThat(txn.commit()).isEqualTo(Status.STATUS_OK);

@@ -16,8 +16,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The only writer of its counters, so it knows every answer in advance. It loses answers and sends
- * the command again, often to the slot's next owner.
+ * A client that is the only writer of its counters, so it can predict every response. It drops some
+ * responses and retries the command, often at the slot's next owner.
  */
 final class CheckingClient {
   private static final int KEYS = 20;
@@ -75,7 +75,7 @@ final class CheckingClient {
     return command.setAckedBelow(seq).build();
   }
 
-  /** At most one group serves a key, and it has the key's last value. */
+  /** Asserts that at most one group serves each key, and that this group has the latest value. */
   void checkReads() {
     counters.forEach((name, count) -> {
       List<QueryResult> served =
@@ -96,7 +96,7 @@ final class CheckingClient {
     });
   }
 
-  /** Finishes its last command, and returns the number of its counters. */
+  /** Finishes the pending command and returns the number of counters. */
   int stop() {
     stopped = true;
     scene.runUntil(() -> pending == null);

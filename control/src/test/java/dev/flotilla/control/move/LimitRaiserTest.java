@@ -12,7 +12,10 @@ import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The raiser in a real driver, over real state machines. It lies here for the scene. */
+/**
+ * Tests raising the value size limit with a real driver and real state machines. The test is in
+ * this package because it uses {@link MoveScene}.
+ */
 class LimitRaiserTest {
   private static final int BYTES = ValueLimits.LEGACY_MAX_BYTES + 1;
 

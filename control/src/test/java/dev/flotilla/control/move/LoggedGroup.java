@@ -47,7 +47,7 @@ final class LoggedGroup {
     return leader.apply(List.of(log.getLast())).getFirst().getFirst();
   }
 
-  /** Proposes what the state machine waits for, if it is due. */
+  /** Applies the state machine's scheduled command, if it is due. */
   void wake() {
     leader
         .wake()

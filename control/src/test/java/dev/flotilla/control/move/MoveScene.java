@@ -48,12 +48,13 @@ import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Real drivers and state machines on manual time, with a network that a seed or a test disturbs.
+ * A fixture for slot migration: real drivers and state machines on a manual clock, with random or
+ * scripted network faults.
  */
 final class MoveScene implements GroupCalls, StateStore, MoveListener {
   static final KvSettings SHORT_SESSIONS = new KvSettings(4_096, 1 << 20, 16, 20_000, 20_000);
 
-  /** Of groups 1 and 2. Large, so that a weight of 1 takes few slots. */
+  /** The weight of groups 1 and 2. It is large so that a group of weight 1 gets few slots. */
   static final int WEIGHT = 12;
 
   enum Fault {
@@ -76,13 +77,16 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   MoveSettings settings = MoveSettings.DEFAULT;
   Supplier<Fault> faults = () -> Fault.NONE;
 
-  /** Sees each step just after a group has applied it. */
+  /** Called after a group has applied a migration step. */
   Consumer<MoveCommand> afterStep = _ -> {};
 
-  /** Changes answers to queries on their way. */
+  /** Modifies query responses in transit. */
   UnaryOperator<byte[]> tamper = answer -> answer;
 
-  /** To the leaders. Each call takes two such round trips, with the leader's to its majority. */
+  /**
+   * The round-trip time to the leaders. Each call takes twice this long, to include the leader's
+   * round trip to its quorum.
+   */
   int distanceMillis;
 
   boolean metaDown;
@@ -123,7 +127,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
             .put(StateKeys.PLACEMENT, given.storeIn(cluster.state.placement())));
   }
 
-  /** Gives each group so many reads that moves get only their floor. */
+  /** Loads each group with enough reads that moves are throttled to their minimum share of time. */
   void saturate() {
     every(
         10, () -> groups.keySet().forEach(id -> IntStream.range(0, 12).forEach(_ -> get(id, "k"))));
@@ -203,7 +207,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
     return cluster.state.slots().groupOf(slotOf(key));
   }
 
-  /** A hash tag of a slot that the ring takes from its owner. */
+  /** Returns a hash tag whose slot is due to move to another group. */
   String movingTag() {
     return movingTags(1).getFirst();
   }

@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The keeper in a real driver, over real state machines. It lies here for the scene. */
+/**
+ * Tests the quota enforcer in a real driver with real state machines. The test is in this package
+ * because it uses {@link MoveScene}.
+ */
 class QuotaEnforcerTest {
   private static final int KEY_BYTES = 100;
   private static final long STREAM_BYTES = 3_000_000;
@@ -191,7 +194,7 @@ class QuotaEnforcerTest {
   @Test
   void aCacheRefusesOnlyWhileItsEvictionKeepsLosing() {
     setQuotas(quota("c/", 10, true));
-    // No victim ever reaches the keeper.
+    // Corrupt every response that lists eviction candidates, so that the enforcer cannot evict.
     scene.tamper =
         answer -> {
           QuotaResult result = MoveScene.parse(QuotaResult.parser(), answer);
@@ -263,7 +266,8 @@ class QuotaEnforcerTest {
   void aRecountNeitherEvictsNorRefusesAndLeavesTheSameRoom(boolean evicts, boolean isRestored) {
     writeStream("t/stream");
     write("t/", 600);
-    // Restored groups get the old quota only at level 7, and have no count yet.
+    // Restored groups are already at feature level 7 when they receive the old quota, and have no
+    // count yet.
     setLevel(isRestored ? Levels.V0_6 : Levels.V0_5);
     setQuotas(quota("t/", 1_000, evicts));
     if (!isRestored) {

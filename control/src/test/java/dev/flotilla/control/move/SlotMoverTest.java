@@ -173,7 +173,7 @@ class SlotMoverTest {
     scene.drain(2);
     Resharding change = Resharding.newBuilder().setSlots(slots).build();
     scene.cluster.apply(new StateChange(scene.cluster.state).put(change));
-    pass(2); // as if a group were founded first
+    pass(2); // as if a group were bootstrapped first
     scene.drive();
 
     scene.runUntil(() -> scene.cluster.millis() % 500 == 0 && secondsLeft() > 0);

@@ -189,7 +189,7 @@ class ClusterOperationsTest {
     assertThat(firstKeyspace()).isEqualTo("etcd3000");
   }
 
-  /** The one that clients use unless they name another. */
+  /** Returns the name of the keyspace that clients use by default. */
   private String firstKeyspace() {
     return cluster.state.groups().values().stream()
         .filter(group -> group.getKind() == GroupKind.GROUP_KIND_MVCC)

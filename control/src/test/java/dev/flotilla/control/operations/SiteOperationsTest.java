@@ -17,7 +17,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The setting {@code sites}, what it makes other orders do, and what the status says. */
+/**
+ * Tests the {@code sites} setting, its effect on other cluster operations, and the reported site
+ * status.
+ */
 class SiteOperationsTest {
   private static final ChangeOptions NOW = ChangeOptions.DEFAULT;
 

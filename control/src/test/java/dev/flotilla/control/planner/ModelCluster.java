@@ -35,7 +35,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** A cluster as plain data, which takes the planner's steps when a test says so. */
+/** A plain-data model of a cluster, to which tests apply the planner's steps. */
 final class ModelCluster {
   static final long GIB = 1L << 30;
   static final long DISK = 100 * GIB;
@@ -70,7 +70,7 @@ final class ModelCluster {
     long term = 1;
     long bytes;
 
-    /** Who was last asked to transfer the leadership, and when. */
+    /** The node that last received a request to transfer the leadership, and when. */
     int transferredBy;
 
     long transferredMillis;
@@ -88,14 +88,14 @@ final class ModelCluster {
   /** Further records of {@code meta}, by key. */
   final Map<String, MessageLite> records = new TreeMap<>();
 
-  /** All that have started. */
+  /** All steps that have been started. */
   final List<PlanStep> history = new ArrayList<>();
 
   long nowMillis = 1_000_000_000;
   int level = Levels.V0_3;
   private PlacementSettings settings = PlacementSettings.DEFAULT;
 
-  /** One node in each of these zones, numbered on from the last, each on its own machine. */
+  /** Adds one node per given zone, each with the next id and on a separate host. */
   ModelCluster addNodes(String... zones) {
     for (String zone : zones) {
       int id = nodes.size() + 1;
@@ -113,7 +113,7 @@ final class ModelCluster {
     return this;
   }
 
-  /** The first voter leads. The group has no slots. */
+  /** Adds a group without slots, led by its first voter. */
   ModelCluster addGroup(Integer... voters) {
     int id = groups.size() + 1;
     GroupSpec.Builder spec =
@@ -139,7 +139,7 @@ final class ModelCluster {
     return this;
   }
 
-  /** The groups that it led elect another voter. */
+  /** Sets the health of the nodes, and elects new leaders where needed. */
   void fail(NodeHealth health, int... ids) {
     for (int id : ids) {
       node(id).health = health;
@@ -300,7 +300,7 @@ final class ModelCluster {
     throw new AssertionError("the plan does not become empty: " + plan().startableSteps());
   }
 
-  /** By node, for those that are alive and stay. */
+  /** Counts how often the function returns each live, active node over all groups. */
   SortedMap<Integer, Integer> count(Function<Group, Stream<Integer>> nodesOf) {
     SortedMap<Integer, Integer> counts = new TreeMap<>();
     nodes.forEach((id, node) -> {
@@ -328,7 +328,10 @@ final class ModelCluster {
     return all.getMax() - all.getMin();
   }
 
-  /** As in {@code repair g1 3>4}, with what a step waits for after a colon. */
+  /**
+   * Formats the planned steps like {@code repair g1 3>4}. A waiting step has its reason after a
+   * colon.
+   */
   List<String> steps() {
     return plan().steps().stream().map(ModelCluster::text).toList();
   }

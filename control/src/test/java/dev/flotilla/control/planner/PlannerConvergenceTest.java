@@ -25,7 +25,9 @@ import org.junit.jupiter.params.provider.MethodSource;
 class PlannerConvergenceTest {
   private static final String[] ZONES = {"a", "b", "c", "d"};
 
-  /** Health stops reporting a node whose status is older. */
+  /**
+   * The maximum age of a report, in rounds. The health monitor omits a node whose status is older.
+   */
   private static final int MAX_LATE_ROUNDS = 3;
 
   private final ModelCluster cluster = new ModelCluster();
@@ -74,7 +76,7 @@ class PlannerConvergenceTest {
     }
   }
 
-  /** Returns the number of zones; 0 = the nodes name none. */
+  /** Builds a random cluster and returns its number of zones, or 0 if the nodes have no zones. */
   private int randomCluster(Random random) {
     int zones = new int[] {0, 0, 2, 3, 4}[random.nextInt(5)];
     int old = 8 + random.nextInt(5);
@@ -86,7 +88,7 @@ class PlannerConvergenceTest {
       Collections.shuffle(ids, random);
       cluster.addGroup(ids.subList(0, 3).toArray(Integer[]::new));
     }
-    // The two are in different zones, so that no zone is emptied.
+    // Nodes 1 and 2 are in different zones, so no zone loses all its nodes.
     if (random.nextBoolean()) {
       cluster.fail(NodeHealth.DEAD, 1);
     }

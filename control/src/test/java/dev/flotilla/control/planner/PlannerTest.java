@@ -13,7 +13,7 @@ import dev.flotilla.proto.level.Levels;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Each rule, and each brake with its reason. */
+/** Tests each placement rule, and each safety limit with the reason that it reports. */
 class PlannerTest {
   private final ModelCluster cluster = new ModelCluster();
 

@@ -147,7 +147,10 @@ class SitesPlannerTest {
         .toList();
   }
 
-  /** An outage of a second causes an election, but is too short to count as a silence. */
+  /**
+   * A one-second outage causes an election, but is too short for the node to be marked
+   * unresponsive.
+   */
   @Test
   void aLeaderThatWasVotedOutWaitsAMinuteAndTheSecondSiteLeadsMeanwhile() {
     cluster.addNodes("a", "b", "c").addGroup(3, 1, 2);

@@ -33,7 +33,7 @@ final class RestartRuleTest {
 
   @Test
   void aVoterCountsOnlyIfItAnswersVotesAndHasCaughtUp() {
-    // The leader has heard it a moment ago, and records no lag.
+    // n3 has only just gone down, so the leader still reports no lag.
     assertN3("does not answer", it -> it.down.add(3));
     assertN3("has failed", it -> it.replica(3).setRole(Role.ROLE_FAILED));
     assertN3("has a full disk", it -> it.nodes.get(3).setDiskFull(true));

@@ -16,7 +16,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.IntStream;
 
-/** What the voters of one healthy group g1 report, for a test to spoil. n1 leads. */
+/**
+ * The status reports of the voters of a healthy group g1, led by n1. Tests modify them to simulate
+ * problems.
+ */
 final class RestartScene {
   static final long INDEX = 50_000;
 

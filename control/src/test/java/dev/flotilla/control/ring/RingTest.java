@@ -16,7 +16,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 final class RingTest {
 
-  /** Placement is a format: these numbers may never change. */
+  /** Slot placement is a compatibility contract, so these numbers must never change. */
   @Test
   void slotsStandWhereTheyAlwaysStood() {
     assertThat(Long.toHexString(Ring.slotPosition(0))).isEqualTo("1982e3a7bb241055");
@@ -24,7 +24,7 @@ final class RingTest {
     assertThat(Long.toHexString(Ring.slotPosition(16_383))).isEqualTo("c198af1491bfbc39");
   }
 
-  /** Placement is a format: these numbers may never change. */
+  /** Slot placement is a compatibility contract, so these numbers must never change. */
   @Test
   void theTableOfThreeGroupsIsTheOneEveryBalancerHasAlwaysComputed() {
     SlotTable table = Ring.table(groups(3), 1);
@@ -139,7 +139,7 @@ final class RingTest {
     return owners.toString();
   }
 
-  /** CRC32C over one byte a slot: the owner's id. */
+  /** Returns the CRC32C of the owners' IDs, one byte per slot. */
   private static long fingerprint(SlotTable table) {
     CRC32C crc = new CRC32C();
     for (int slot = 0; slot < Slots.COUNT; slot++) {

@@ -21,6 +21,9 @@ import java.util.stream.LongStream;
  * Answers {@link CountKeyspace}, the query behind Redis's DBSIZE and INFO, from a replica's
  * counters. The count excludes slots that are in a move (slot migration). The count of a single
  * database also excludes due keys, which have expired but are still stored.
+ *
+ * <p>A two-phase commit locks keys when it is prepared, and stores one record of locks per slot and
+ * attempt. A transaction that spans many log entries stores its locks as <i>intents</i> instead.
  */
 public final class CountQueries {
   /** Limits how many entries of the expiry index one query reads. */
@@ -85,9 +88,8 @@ public final class CountQueries {
   }
 
   /**
-   * Returns whether the counter of due keys is accurate. Moves and the write intents (stored locks)
-   * of transactions that span many log entries suspend the expiry of some keys, which the counter
-   * does not track.
+   * Returns whether the counter of due keys is accurate. Moves and intents suspend the expiry of
+   * some keys, which the counter does not track.
    */
   private boolean canUseDueCounter() {
     return !state.slotMigrations().hasMovingSlots()

@@ -31,7 +31,10 @@ public final class DatabaseCounters implements KeyListener {
   private static final int RECORDS_PER_QUERY = 4_096;
 
   private final KvEngine engine;
+
+  /** The group's replicated state, including its slot migrations. */
   private final MovableState state;
+
   private final DueKeyCounter dueKeyCounter;
   private SlotSetCounter stored = ofAllSlots();
 

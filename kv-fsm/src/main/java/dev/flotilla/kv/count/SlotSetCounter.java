@@ -57,6 +57,10 @@ final class SlotSetCounter {
         && (cursor == null || Arrays.compareUnsigned(key, cursor) < 0);
   }
 
+  /**
+   * Counts a write. {@code keyExpiryMillis} is the key's own expiry time, regardless of expiring
+   * hash fields.
+   */
   void replace(int database, byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
     if (!covers(key)) {
       return;

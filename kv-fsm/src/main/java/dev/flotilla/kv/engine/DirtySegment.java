@@ -28,6 +28,8 @@ final class DirtySegment implements KvWrites {
   /**
    * Creates a view of a segment.
    *
+   * @param from the position of the first record; a position modulo the buffer's length is an
+   *     offset in the buffer
    * @param to the position after the last record
    * @param records the number of dirty records
    */

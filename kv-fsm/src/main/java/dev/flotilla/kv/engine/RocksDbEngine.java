@@ -234,8 +234,8 @@ public final class RocksDbEngine implements KvEngine {
       writes.replay((key, value) -> add(target, key, value));
       writeWhenPossible(target);
       writeCount.incrementAndGet();
-      // The reclaimer estimates garbage to schedule compactions. New bytes overwrite nothing, so
-      // they add none.
+      // The reclaimer estimates garbage to schedule compactions. newBytes() is the size of the
+      // records that are known to overwrite nothing, and so create no garbage.
       database.reclaimer.recordWrite(target.getDataSize(), writes.newBytes());
     } catch (RocksDBException e) {
       if (isOutOfSpace(e)) {

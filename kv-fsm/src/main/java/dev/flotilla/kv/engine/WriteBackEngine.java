@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  * <p>About half of the memory holds dirty records, in two segments. When the active segment is full
  * and the frozen one is still being written, the next write waits.
  *
- * <p>Frequently scanned keys are kept in a tree, and all others in a {@link WriteBackCache}.
+ * <p>Frequently scanned keys are kept sorted in a tree, and all others in a {@link WriteBackCache}.
  * Records that are created and deleted between two batches stay in {@link ShortLivedRecords}.
  */
 public final class WriteBackEngine implements KvEngine {
@@ -50,7 +50,12 @@ public final class WriteBackEngine implements KvEngine {
   private final Executor executor;
   private final int scannedPrefix;
   private final WriteBackCache cache;
+
+  /**
+   * Serves cache misses from the engine, and holds the records that {@link #prefetch} has loaded.
+   */
   private final ReadAhead readAhead;
+
   private final ShortLivedRecords shortLived;
 
   /** The dirty records that are scanned frequently. Deleted keys have the value {@code ABSENT}. */

@@ -28,7 +28,9 @@ import java.util.Objects;
  * intent may own staged parts, which are the new B+tree pages of a collection.
  */
 public final class IntentResolution {
+  /** The state machine of the Raft group in which the step runs. */
   private final TxnGroup group;
+
   private final RecordStore records;
   private final Attempt attempt;
   private int recordsLeft;
@@ -133,7 +135,7 @@ public final class IntentResolution {
     recordsLeft--;
     bytesLeft -= stored.bytes();
     records.replace(stored.key(), intent, null);
-    // Apply or drop the write in the same way as for an ordinary two-phase commit.
+    // Apply or drop the write in the same way as for a transaction that fits into one log entry.
     new ParticipantSteps(group, records).resolveKey(recordKey, intent.lock(), entry, commits);
     return true;
   }
@@ -154,7 +156,8 @@ public final class IntentResolution {
         next = pages.get(i).getNumber();
       }
     }
-    // Record the page at which the next step resumes. The revision identifies the staged pages.
+    // Record the page at which the next step resumes. stagedRevision is the id under which the
+    // staged pages are stored.
     records.replace(intentKey, intent, intent.withStaged(intent.stagedRevision(), next));
     return false;
   }

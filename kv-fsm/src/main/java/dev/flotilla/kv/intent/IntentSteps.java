@@ -51,7 +51,9 @@ public final class IntentSteps {
   private static final CommandResult LOCKS_LOST =
       CommandResult.newBuilder().setStatus(Status.STATUS_FENCED).build();
 
+  /** The clock, slots and quotas of this Raft group's state machine. */
   private final TxnGroup group;
+
   private final RecordStore records;
   private final IntentTable intents;
 

@@ -57,7 +57,10 @@ public abstract class MovableState extends ReplicatedState {
   /** Returns the index of the log entry that is being applied. */
   protected abstract long entryIndex();
 
-  /** Returns the number of client requests that this replica has seen. */
+  /**
+   * Returns the number of client requests that this replica has seen. Callers derive the group's
+   * load from it.
+   */
   protected abstract long requestCount();
 
   /**
@@ -81,6 +84,12 @@ public abstract class MovableState extends ReplicatedState {
     deferredExpiry.load();
   }
 
+  /**
+   * Reports a changed record to the running export.
+   *
+   * @param digestChange the resulting change of the state's digest, which is the sum of all
+   *     records' hashes
+   */
   @Override
   protected final void onReplaced(byte[] key, byte @Nullable [] after, long digestChange) {
     if (exporter != null) {

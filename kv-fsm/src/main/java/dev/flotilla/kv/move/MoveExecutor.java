@@ -37,6 +37,10 @@ import org.jspecify.annotations.Nullable;
  * target verifies its copy. If the move commits, the target <i>activates</i> the slots and the
  * source <i>releases</i> them. Finally, the group that does not own the slots <i>trims</i>
  * (deletes) its copy.
+ *
+ * <p>A target with a verified copy is {@code READY}. An epoch is a version of a group's slot
+ * assignment, or 0 before the first. A move's cursor is the highest imported key, or the key at
+ * which trimming continues.
  */
 public final class MoveExecutor {
   private static final int MAX_TRIM_RECORDS = 1_000;

@@ -34,6 +34,7 @@ public final class MoveQueries {
   private static final int MAX_SURVEY_RECORDS = 4_096;
   private static final int MAX_SURVEY_BYTES = 4 << 20;
 
+  /** The group's replicated state, including its slot migrations. */
   private final MovableState state;
 
   public MoveQueries(MovableState state) {
@@ -132,6 +133,7 @@ public final class MoveQueries {
         size = result.addSizesBuilder().setSlot(slot);
       }
       size.setBytes(size.getBytes() + record.bytes());
+      // Only the record of a user's key counts as a key.
       size.setKeys(size.getKeys() + RecordKind.of(record.key()).countedKeys());
       digest += record.digest();
     }

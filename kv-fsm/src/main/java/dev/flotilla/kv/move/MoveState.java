@@ -8,8 +8,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * The state of a group's latest move (slot migration) in one direction. Instances are immutable, so
- * {@code slots} must not be modified.
+ * The state of a group's latest move (slot migration) in one direction: either as the source, which
+ * gives slots away, or as the target, which receives them. Instances are immutable, so {@code
+ * slots} must not be modified.
  *
  * @param id the move's id, or 0 if there has been no move
  * @param slots the slots whose records the group stores but does not serve

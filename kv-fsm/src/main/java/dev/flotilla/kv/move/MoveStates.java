@@ -37,10 +37,11 @@ public record MoveStates(MoveState outgoing, MoveState incoming) {
   }
 
   /**
-   * Returns whether any slot is being handed over, so that scans and counts may miss its keys. A
-   * fully copied incoming move counts too. Callers cannot infer from the group's epoch (the version
-   * of its slot assignment) that those slots are served, because an outgoing move also raises the
-   * epoch.
+   * Returns whether any slot is being handed over, so that scans and counts may miss its keys.
+   *
+   * <p>A fully copied incoming move counts too. Completing that move raises the group's epoch (the
+   * version of its slot assignment), but so does an outgoing move, so a new epoch does not prove
+   * that the group serves the incoming slots.
    */
   public boolean hasSlotsInHandover() {
     return outgoing.awaitsCommitOrAbort() || incoming.awaitsCommitOrAbort();

@@ -39,7 +39,8 @@ final class SlotScan {
     // The key of a slot's revision counter is the slot's lowest key.
     byte[] resumeAt =
         from.size() < KeyCodec.PREFIX_BYTES ? KeyCodec.slotRevisionKey(0) : from.toByteArray();
-    // Declaring the ascending per-slot scans as a series makes them cheaper, with the same results.
+    // scanSeries runs the action once, and makes each scan in it cheaper if it begins after the
+    // previous one.
     state.stagedWrites().scanSeries(() -> scan.read(state, slots, resumeAt));
     return scan;
   }

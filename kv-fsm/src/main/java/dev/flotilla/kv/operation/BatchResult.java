@@ -27,7 +27,8 @@ public final class BatchResult {
   /**
    * Appends the result of the next write.
    *
-   * @param result the result, or null if the write was skipped
+   * @param result the result, or null if the write was skipped and must be resent separately, for
+   *     example because this group does not serve its slot
    */
   public void add(@Nullable KeyResult result) {
     if (result == null) {

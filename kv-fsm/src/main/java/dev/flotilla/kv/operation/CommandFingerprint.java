@@ -20,7 +20,10 @@ public final class CommandFingerprint {
 
   private CommandFingerprint() {}
 
-  /** Returns the fingerprint of a single-key operation, a batch, or a transaction's Commit. */
+  /**
+   * Returns the fingerprint of a single-key operation, a batch of such operations, or a Commit (the
+   * request that decides a transaction).
+   */
   public static int of(Command command) {
     CommandFingerprint fingerprint = new CommandFingerprint();
     fingerprint.addOperation(command);
@@ -28,9 +31,9 @@ public final class CommandFingerprint {
       fingerprint.addOperation(write);
     }
     if (command.hasCommit()) {
-      // Use the fingerprint of the whole transaction. A Commit carries only one group's operations,
-      // which may differ between attempts. The keep field says how much of the response the session
-      // stores.
+      // Use the fingerprint of the whole transaction, which the sender supplies, because a Commit
+      // carries only one group's operations, which may differ between attempts. The keep field says
+      // how much of the response the session stores.
       fingerprint.add(command.getCommit().getFingerprint()).add(command.getCommit().getKeepValue());
     }
     return (int) fingerprint.hash.getAsLong();

@@ -44,12 +44,14 @@ enum CounterOperation implements KeyOperation {
       }
     }
 
+    /** Computes the write and the response, without storing anything. */
     @Override
     public Evaluation evaluate(Command command, KeyState key) {
       Add add = command.getAdd();
       if (!key.satisfies(add.getCondition())) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
+      // Null if the key is absent or has expired.
       DataRecord current = key.live();
       if (current != null && current.isCollection()) {
         return Evaluation.wrongType(current);

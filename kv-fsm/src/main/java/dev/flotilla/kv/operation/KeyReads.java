@@ -28,6 +28,7 @@ public final class KeyReads {
     // A read with anyType accepts Redis collections as well as strings, and also returns the type,
     // the expiry time and the group's clock.
     Read read = command.getRead();
+    // The record is null if the key is absent or has expired.
     DataRecord record = key.live();
     CommandResult.Builder result = CommandResult.newBuilder();
     if (read.getAnyType()) {

@@ -14,6 +14,7 @@ import dev.flotilla.proto.operation.ValueTypes;
  * The result of a single-key command. The client's session stores all fields, so that a retried
  * command receives an identical response.
  *
+ * @param existed whether the key existed before the command
  * @param number a counter's value, a value's size or a type's number, depending on the code, or 0
  *     if the code has no number
  * @param value the returned bytes, or empty if the code has no value

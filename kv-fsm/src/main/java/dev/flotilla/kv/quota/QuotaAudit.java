@@ -16,8 +16,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Verifies the usage counters of storage quotas against a scan of all records, for each measure
- * (way of counting sizes). Slow.
+ * Verifies the usage counters of storage quotas (limits on the bytes under a key prefix) against a
+ * scan of all records, for each measure (way of counting sizes). Slow.
  */
 public final class QuotaAudit {
   private record SlotQuota(int slot, int quota) {}
@@ -34,6 +34,8 @@ public final class QuotaAudit {
 
   /**
    * Returns a description of each counter that is wrong. All writes must have reached the engine.
+   *
+   * @param ledger the group's quotas, with their counters in total and per slot
    */
   public static List<String> findMismatches(KvEngine engine, QuotaLedger ledger, QuotaGroup group) {
     // The record is empty if the group has never had a quota.

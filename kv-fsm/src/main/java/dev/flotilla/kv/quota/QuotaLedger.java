@@ -137,6 +137,7 @@ public final class QuotaLedger implements KeyListener {
       if (!rule.getEvicts() || (rule.getOnlyVolatile() && !quota.rule.getOnlyVolatile())) {
         accessTimes.removeAll(quota.id);
       }
+      // The flags are the rule's boolean options, packed into one byte.
       int flags = QuotaState.flagsOf(rule);
       quota.setFlags(flags);
       syncCounters(quota, quota.neededMeasures());

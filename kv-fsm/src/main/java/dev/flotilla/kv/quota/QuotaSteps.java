@@ -147,8 +147,8 @@ public final class QuotaSteps {
         quota.indexEnd(),
         (key, _) -> names.add(KeyCodec.userKeyOfIndexKey(key)) && names.size() <= MAX_SCAN_KEYS);
     int next = 0;
-    // The byte limit includes large values that did not have to be loaded, because all replicas
-    // must stop at the same key.
+    // Every value counts against the byte limit, whether or not this replica had to load it,
+    // because all replicas must stop at the same key.
     for (long bytes = 0;
         next < Math.min(names.size(), MAX_SCAN_KEYS) && bytes < MAX_SCAN_BYTES;
         next++) {
@@ -265,8 +265,8 @@ public final class QuotaSteps {
         if (counter.measure == quota.enforcedCounter().measure) {
           usage.setBytes(counts.bytes(quota)).setKeys(counts.keys(quota));
         }
-        // The exact measure covers all data, including the entries of streams with consumer groups.
-        // The volatile one covers only keys with a TTL.
+        // The exact measure covers all data, unlike that of release 0.5, which misses some stream
+        // entries. The volatile measure covers only keys with a TTL.
         if (counter.isComplete() && counter.measure == QuotaMeasure.QUOTA_MEASURE_EXACT) {
           usage.setExactBytes(counts.bytes(quota));
         }

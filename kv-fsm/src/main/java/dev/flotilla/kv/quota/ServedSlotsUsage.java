@@ -5,9 +5,13 @@ import dev.flotilla.proto.operation.QuotaLimits;
 import java.util.Objects;
 
 /**
- * A group's quota usage by one measure (way of counting sizes), excluding frozen slots, which the
- * group still owns but has stopped serving for a slot migration. The migration's target may already
- * count those slots, so the source must neither report them nor evict other keys because of them.
+ * The bytes and keys that a group stores under each quota's key prefix, excluding frozen slots. The
+ * group still owns those slots, but has stopped serving them for a slot migration. The migration's
+ * target may already count them, so the source must neither report them nor evict other keys
+ * because of them.
+ *
+ * <p>The ledger holds the counts per slot and quota. The measure selects what is counted, such as
+ * all keys or only those with a TTL.
  */
 final class ServedSlotsUsage {
   private final long[] frozenBytes = new long[QuotaLimits.MAX_QUOTAS];

@@ -11,7 +11,8 @@ import java.util.function.IntPredicate;
 
 /**
  * Stores the usage, in bytes and keys, of each storage quota in each slot. There is no record for a
- * quota that has no keys in a slot.
+ * quota that has no keys in a slot. Updates join the state's staged writes, which buffer the
+ * changes of the log entries being applied.
  */
 final class SlotCounts {
 

@@ -33,7 +33,9 @@ final class UsageCounter {
   }
 
   /**
-   * Returns whether the initial scan has passed the record key, which must be covered by the quota.
+   * Returns whether the initial scan has passed a key that the quota covers.
+   *
+   * @param key the key, after {@code PREFIX_BYTES} that hold its slot and record type
    */
   boolean hasScanned(byte[] key) {
     byte[] next = scanCursor;

@@ -57,13 +57,22 @@ final class VictimSearch {
       Comparator.comparingLong(Candidate::age).thenComparingLong(Candidate::writesSince).reversed();
 
   private final KvEngine engine;
+
+  /** The slots of the Raft group in which the search runs. */
   private final QuotaGroup group;
+
   private final RecordStore records;
   private final AccessTimeTable accessTimes;
   private final QuotaState quota;
+
+  /** The number and size of the quota's keys that may be evicted. */
   private final UsageCounter evictable;
+
   private final FindVictims request;
+
+  /** The number of bytes that evicting the victims should free. */
   private final long excessBytes;
+
   private final List<ByteString> names = new ArrayList<>();
 
   /** The fraction of the quota's keys that are considered old enough to evict. */

@@ -12,13 +12,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The stored record of a user key, which is either a string or a Redis collection. A collection may
- * have parts (sub-records, such as the pages of its B+tree).
+ * have parts (sub-records, such as the pages of its B+tree). Revisions come from a counter that all
+ * keys of a slot share.
  *
  * @param revision the slot's revision at the last write of the value
  * @param createRevision the slot's revision at the write that created the key
  * @param changeRevision the slot's revision at the last change, including TTL updates
- * @param expiresAtMillis when the key expires on the replicated clock, or 0 if it never does. A
- *     hash may expire with its last field, before its {@link #keyExpiryMillis}
+ * @param expiresAtMillis when the key expires on the clock that log entries' timestamps advance, or
+ *     0 if it never does. A hash may expire with its last field, before its {@link
+ *     #keyExpiryMillis}
  * @param parts the id of the key's parts, or null if it has none
  * @param loadedBytes the encoded record, or only the metadata before the value if the value is
  *     loaded lazily

@@ -25,7 +25,11 @@ public final class Databases {
     return ByteString.copyFromUtf8("redis/" + database + "/");
   }
 
-  /** Returns the database of a data record, or {@link #NONE}. Every write calls this method. */
+  /**
+   * Returns the database of a stored key, or {@link #NONE}. Every write calls this method.
+   *
+   * @param recordKey the key, after {@code PREFIX_BYTES} that hold its slot and record type
+   */
   public static int of(byte[] recordKey) {
     int at = KeyCodec.PREFIX_BYTES + ROOT.length;
     if (recordKey.length < at + 2

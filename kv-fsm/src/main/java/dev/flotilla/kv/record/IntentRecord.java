@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
  * pending write once that is prepared. An intent may own staged pages, which are the new B+tree
  * pages of a collection and are stored as separate records ("parts").
  *
- * @param isGranted false while the intent is queued behind an ordinary transaction's lock, during
- *     which it only blocks new locks
+ * @param isGranted false while the intent is queued behind the lock of a small transaction (one
+ *     that prepares in a single log entry). A queued intent only blocks new locks
  * @param keyExists whether the key had a record when the lock was granted
  * @param stagedRevision the revision that identifies the staged pages, or 0 if there are none
  * @param nextPage the staged page at which applying the intent resumes

@@ -64,17 +64,18 @@ public final class KeyCodec {
   static final byte[] SUMMARIES_DIGEST = RecordKeys.group(0x03);
 
   /**
-   * Key prefix of summaries, which copy the metadata of large records. Summaries are stored in the
-   * group's metadata area, which earlier releases skip when they check their stored records for
-   * consistency.
+   * Key prefix of summaries, which copy the metadata of large records so that it can be read
+   * without their values. Summaries are stored in the group's metadata area, which earlier releases
+   * skip when they check their stored records for consistency.
    */
   private static final byte[] SUMMARIES = RecordKeys.group(0x04);
 
   public static final byte[] QUOTA_RULES = RecordKeys.group(0x05);
 
-  // The following constants are key prefixes of the storage quotas: their statistics and scan
-  // positions, and three per-slot byte counts: as in release 0.5 (which misses the entries of
-  // streams with consumer groups), exact, and for keys with a TTL.
+  // The following key prefixes belong to the storage quotas. The first holds their statistics and
+  // scan positions. The others hold per-slot byte counts: release 0.5's count, which misses the
+  // entries of streams with consumer groups; the exact count; and the count of only the keys with a
+  // TTL.
   public static final byte[] QUOTA_PROGRESS = RecordKeys.group(0x06);
   public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
   public static final byte[] QUOTA_EXACT_COUNTS = RecordKeys.group(0x10);

@@ -14,10 +14,15 @@ import java.util.List;
  *
  * @param number the lock number: the slot's revision after the prepare step, which also becomes the
  *     revision of the writes
+ * @param bytes the encoded form of this record
  */
 public record LockRecord(long number, long preparedAtMillis, List<Entry> entries, byte[] bytes)
     implements RecordValue {
+  /**
+   * The tag of a lock without a write. The next four tags denote the kinds of {@link PendingWrite}.
+   */
   private static final int NONE = 0;
+
   private static final int VALUE = 1;
   private static final int EXPIRY = 2;
   private static final int REMOVAL = 3;

@@ -27,11 +27,12 @@ import org.jspecify.annotations.Nullable;
 /**
  * The in-memory table of a group's transaction locks and commit decisions, without the values of
  * pending writes. The table mirrors the stored records, so it includes slots that are migrating in
- * or out.
+ * or out. Each lock belongs to an {@link Attempt}, one try of a transaction.
  *
- * <p>Ordinary transactions have an entry for each locked key. Large transactions, which span
- * several log entries, store their per-key locks as intents, and have only one header per slot in
- * memory.
+ * <p>An ordinary transaction takes its locks in one log entry, and the table has an entry for each
+ * locked key. A large transaction spans several log entries, and stores each key's lock as a
+ * separate record, called an intent. Only a header, which summarizes its intents in one slot, is
+ * kept in memory.
  */
 public final class LockTable {
   private static final Comparator<KeyLock> BY_KEY =

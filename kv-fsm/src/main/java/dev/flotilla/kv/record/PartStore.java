@@ -67,8 +67,7 @@ public final class PartStore {
 
   /**
    * Returns up to {@code limit} parts, starting at the number {@code from}. Their total size is at
-   * most 1 MiB, like one step (request) of a large transaction, except that the first part is
-   * always returned.
+   * most 1 MiB, except that the first part is always returned.
    */
   public List<StoredPart> scan(int slot, PartsId id, long from, int limit) {
     List<StoredPart> found = new ArrayList<>();

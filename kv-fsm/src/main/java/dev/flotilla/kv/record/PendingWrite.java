@@ -16,7 +16,7 @@ public sealed interface PendingWrite {
   /**
    * Returns the key's record after the write, or null if the key is then absent.
    *
-   * @param revision the transaction's revision in the key's slot
+   * @param revision the revision of the write; each slot counts its revisions separately
    */
   @Nullable DataRecord applyTo(@Nullable DataRecord stored, long revision);
 

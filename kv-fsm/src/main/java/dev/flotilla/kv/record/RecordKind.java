@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
  * view of the records of transactions.
  */
 public enum RecordKind {
+  /** The counter from which the slot's keys get their revisions. */
   SLOT_REVISION(0x00) {
     @Override
     public RecordValue parse(byte[] bytes) {
@@ -317,7 +318,8 @@ public enum RecordKind {
 
   /**
    * Reports the user keys that are affected by replacing a record. {@code after} is null for a
-   * delete.
+   * delete. Each key is reported with the revision of the last change to its value or expiry, or 0
+   * if it is deleted.
    */
   void reportChangedKeys(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {}
 

@@ -108,8 +108,8 @@ public final class RecordSummaries {
   }
 
   /**
-   * Updates the index when a record of any kind is replaced. A null value means that the record is
-   * absent.
+   * Updates the index when a record is replaced. Only a {@link DataRecord}, which holds a user's
+   * key, can have a summary. A null value means that the record is absent.
    */
   void replace(byte[] key, @Nullable RecordValue before, @Nullable RecordValue after) {
     if (isLarge(before)) {

@@ -11,7 +11,7 @@ public interface RecordValue {
     return RecordHash.of(bytes());
   }
 
-  /** Returns the time of the record's entry in the expiry index, or 0 if it has none. */
+  /** Returns the time at which the record is due to expire, or 0 if it is not scheduled to. */
   default long expiresAtMillis() {
     return 0;
   }

@@ -27,8 +27,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   private static final int SWEEP_LIMIT = 256;
 
   /**
-   * The sweep limit for an entry that a node proposed, if background expiry is enabled. Clients may
-   * have to wait for one such sweep.
+   * The sweep limit for an entry that no client sent, such as a tick, if {@linkplain
+   * #hasBackgroundExpiry background expiry} is enabled. Clients may have to wait for one such
+   * sweep.
    */
   private static final int BACKGROUND_SWEEP_LIMIT = 64;
 

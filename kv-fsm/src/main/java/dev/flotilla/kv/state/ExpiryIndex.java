@@ -22,7 +22,9 @@ public final class ExpiryIndex {
     void beforeChange(byte[] indexKey, boolean present);
   }
 
+  /** The stored records, overlaid with the buffered writes of the log entries being applied. */
   private final WriteBatch staged;
+
   private Listener listener = (_, _) -> {};
 
   /** Lower bound of all entries' times; MAX_VALUE when there are none. */

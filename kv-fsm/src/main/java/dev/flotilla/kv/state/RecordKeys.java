@@ -4,7 +4,7 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Engine keys that every state machine has. The first two bytes of a key are its area; the two
+ * Storage keys that every state machine has. The first two bytes of a key are its area; the two
  * highest areas are reserved.
  *
  * <pre>

@@ -162,6 +162,7 @@ public abstract class ReplicatedState {
     if (before == null && after != null) {
       staged.putShortLived(key, after);
     } else {
+      // Putting ABSENT deletes the key.
       staged.put(key, after == null ? KvEngine.ABSENT : after);
     }
     onReplaced(key, after, change);

@@ -168,6 +168,7 @@ public final class SessionTable {
 
   private void storeResponse(CachedSession found, NumberedCommand command, byte[] response) {
     Session session = found.session;
+    // The window is the maximum number of responses that a session keeps.
     session.addResponse(
         command.seq(),
         response,
@@ -225,8 +226,9 @@ public final class SessionTable {
   }
 
   /**
-   * Adds the session to the expiry index. The time is rounded up to a multiple of an eighth of
-   * {@code sessionTtl}, so that one log entry sweeps many sessions.
+   * Adds the session to the expiry index, and records the entry's time in the session ({@code
+   * indexedAtMillis}). The time is rounded up to a multiple of an eighth of {@code sessionTtl}, so
+   * that one log entry sweeps many sessions.
    */
   private void scheduleExpiry(byte[] key, Session session, long dueMillis) {
     long step = Math.max(1, limits.get().sessionTtlMillis() / 8);

@@ -14,12 +14,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A transaction's view of one key's parts (numbered sub-records, such as the pages of a
- * collection): the stored parts, overlaid with the transaction's edits.
+ * collection): the stored parts, overlaid with the transaction's edits. An edit deletes a part,
+ * replaces it, or splices it (replaces byte ranges within it).
  */
 final class EditedParts {
   private final PartStore store;
   private final int slot;
+
+  /** Identifies the key's set of parts within its slot. */
   private final PartsId id;
+
   private final int maxPartBytes;
   private final List<PartEdit> edits = new ArrayList<>();
 

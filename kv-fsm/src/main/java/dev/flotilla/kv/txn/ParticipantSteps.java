@@ -45,6 +45,7 @@ public final class ParticipantSteps {
         new SubTransaction(
             group, records, prepare.getPart(), prepare.getKeep(), group.clockMillis());
     CommandResult refusal = subTxn.validate();
+    // The predicate makes every existing lock on one of the keys a conflict.
     refusal = refusal != null ? refusal : subTxn.checkLockConflicts(_ -> true);
     if (refusal != null) {
       return refusal;

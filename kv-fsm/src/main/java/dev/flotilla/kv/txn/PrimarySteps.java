@@ -43,7 +43,9 @@ public final class PrimarySteps {
     void storeResponse(CommandResult response);
   }
 
+  /** The state of this Raft group, including a revision counter for each slot. */
   private final TxnGroup group;
+
   private final RecordStore records;
 
   public PrimarySteps(TxnGroup group, RecordStore records) {
@@ -187,8 +189,8 @@ public final class PrimarySteps {
   }
 
   /**
-   * Merges the results of all groups in operation order, or returns an error if they are too large
-   * for a session.
+   * Merges this group's results with the other groups' ("prepared") in operation order, or returns
+   * an error if they are too large for a session.
    */
   private static CommandResult mergeResults(Commit commit, List<CommandResult> localResults) {
     CommandResult.Builder all = OK.toBuilder();

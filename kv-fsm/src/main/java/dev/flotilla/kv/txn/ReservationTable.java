@@ -139,8 +139,9 @@ public final class ReservationTable {
   }
 
   /**
-   * Returns whether the command is a batch's Prepare or Commit that writes a key reserved by an
-   * older batch. A Prepare or Commit without such a conflict marks its batch as committing.
+   * Returns whether the command is a batch's Prepare or Commit (the steps of two-phase commit) that
+   * writes a key reserved by an older batch. A Prepare or Commit without such a conflict marks its
+   * batch as committing.
    */
   public synchronized boolean checkConflict(Command step, long nowMillis) {
     expire(nowMillis);
@@ -150,7 +151,8 @@ public final class ReservationTable {
     Claim writer = step.hasPrepare() ? step.getPrepare().getClaim() : step.getCommit().getClaim();
     for (Command op : CommandOperation.of(step).nestedCommands(step)) {
       CommandOperation operation = CommandOperation.of(op);
-      // Among a transaction's operations, only the writes count as single-key operations.
+      // isSingleKey() selects the writes: it is false for a transaction's reads and condition
+      // checks.
       Holder holder = operation.isSingleKey() ? byKey.get(operation.key(op)) : null;
       if (holder != null && holder.expiresAtMillis > nowMillis && isOlder(holder.batch, writer)) {
         return true;

@@ -41,7 +41,8 @@ import org.jspecify.annotations.Nullable;
  * Evaluates a subtransaction: the operations of a transaction that belong to one group, called
  * {@link Part} on the wire. Writes are buffered until the caller stores them or turns them into the
  * locks of a two-phase commit. The <i>parts of a key</i> are unrelated to that wire name: they are
- * the key's sub-records, such as the pages of a collection.
+ * the key's sub-records, such as the pages of a collection. An operation's position is its index in
+ * the whole transaction.
  */
 public final class SubTransaction {
   /**
@@ -50,7 +51,9 @@ public final class SubTransaction {
    */
   private static final int MAX_CACHED_BYTES = TxnLimits.MAX_BYTES;
 
+  /** The state machine of the Raft group on which the operations run. */
   private final TxnGroup group;
+
   private final RecordStore records;
   private final Part part;
   private final Keep keep;

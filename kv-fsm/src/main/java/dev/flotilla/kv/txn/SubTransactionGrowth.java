@@ -61,8 +61,8 @@ final class SubTransactionGrowth {
   void add(
       int op, QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
     ByteString prefix = rule.getPrefix();
-    // Only feature level 7 and later set these flags: the quota either counts exact sizes, or is
-    // being recounted to replace an older release's way of counting.
+    // Either flag implies feature level 7 or later. That level changed how sizes are counted, and
+    // the flags say that the quota uses the new, exact sizes or is being recounted to use them.
     boolean supportsGrowthReports = rule.getExactSizes() || rule.getRecounts();
     if (keepsResults && supportsGrowthReports) {
       reports.merge(prefix, new Report(op, growthOf(rule, recordKey, before, write)), Report::plus);

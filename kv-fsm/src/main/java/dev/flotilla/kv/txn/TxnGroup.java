@@ -25,15 +25,18 @@ public interface TxnGroup {
   /** Returns the error result for a slot that this group does not serve. */
   CommandResult notServedResult(int slot);
 
+  /** Returns the slot's revision. Each slot has its own counter, which writes raise. */
   long revision(int slot);
 
   void raiseRevision(int slot);
 
+  /** Counts a request in the load statistics. */
   void countRequest(int slot);
 
   /** Returns the advisory key reservations that keep optimistic transactions from starving. */
   ReservationTable reservations();
 
+  /** Returns the storage quotas on key prefixes, and their usage. */
   QuotaLedger quotas();
 
   /** Returns why a single-key operation is invalid in this group, or null if it is valid. */

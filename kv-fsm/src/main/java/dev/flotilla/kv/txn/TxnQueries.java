@@ -34,7 +34,9 @@ public final class TxnQueries {
    */
   private static final int MAX_PAGE_LOCKS = 2 * Slots.COUNT;
 
+  /** The Raft group's state machine. */
   private final TxnGroup group;
+
   private final RecordStore records;
 
   public TxnQueries(TxnGroup group, RecordStore records) {
@@ -43,14 +45,16 @@ public final class TxnQueries {
   }
 
   /**
-   * Evaluates this group's part of a read-only transaction at one instant. The query may also take
-   * or release advisory key reservations ("claims" on the wire), and with {@code awaits_turn} fails
-   * while another transaction has priority on a key. Unless it is a single-round ("loose") read,
-   * the result has the keys' versions ("stamps"), which a second round validates.
+   * Evaluates this group's part of a read-only transaction at one instant. The result has the keys'
+   * versions ("stamps"), which a second round of reads validates. A "loose" read has no second
+   * round, and gets no versions.
    *
-   * <p>The "owner", if set, is the large (multi-step) transaction that is reading, and whose own
-   * locks do not block the read. {@code KEEP_NOTHING} means read-only, with no response stored for
-   * retries.
+   * <p>The query may also take or release "claims", advisory reservations of keys. With {@code
+   * awaits_turn}, the query fails while another transaction has priority on a key.
+   *
+   * <p>The "owner", if set, is the reading transaction: a large one, which spans several log
+   * entries and is not blocked by its own locks. {@code KEEP_NOTHING} means read-only, with no
+   * response stored for retries.
    */
   public QueryResult snapshot(Snapshot snapshot, long nowMillis, QueryResult.Builder result) {
     if (snapshot.getEndsClaims()) {

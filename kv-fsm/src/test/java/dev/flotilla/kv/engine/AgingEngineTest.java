@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What deleted records cost: steps of later scans, and disk space. */
+/** Tests the cost of deleted records in scan steps and disk space. */
 final class AgingEngineTest {
   private static final int CACHE_BYTES = 1 << 20;
   private static final int MEGABYTE = 1 << 20;

@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** RocksDB prints numbers by the C library's locale, which only a new process can change. */
+/**
+ * RocksDB formats numbers in the C library's locale, so testing another locale requires a new
+ * process.
+ */
 final class DecimalCommaTest {
   private static final Path LOCALEDEF = Path.of("/usr/bin/localedef");
 
@@ -32,7 +35,7 @@ final class DecimalCommaTest {
             END LC_NUMERIC
             """);
     Path locale = temp.resolve("comma");
-    // It warns of the other categories, and ends with 1.
+    // localedef warns about the missing categories and exits with 1.
     new ProcessBuilder(LOCALEDEF.toString(), "-c", "-i", source.toString(), locale.toString())
         .redirectError(ProcessBuilder.Redirect.DISCARD)
         .start()

@@ -15,10 +15,7 @@ class InMemoryEngineTest extends SimulatedDiskContract {
     return new InMemoryEngine(disk, STORE);
   }
 
-  /**
-   * H33, H42: the power goes before each operation of an install in turn; it is old or new, and can
-   * be done again.
-   */
+  /** H33, H42: injects a power loss before each disk operation of an install in turn. */
   @Test
   void h42_aCrashAnywhereInAnInstallLeavesOldOrNewAndItCanBeRepeated() throws Exception {
     try (KvEngine source = new InMemoryEngine(disk, "elsewhere")) {
@@ -64,7 +61,7 @@ class InMemoryEngineTest extends SimulatedDiskContract {
     assertThat(points).isGreaterThan(8);
   }
 
-  /** As the engine of production does when its memtable is full and the disk as well. */
+  /** Matches the production engine's behaviour when both its memtable and the disk are full. */
   @Test
   void aWriteThatMustFlushAndFindsNoRoomChangesNothing() throws Exception {
     KvEngine engine = new InMemoryEngine(disk, STORE, 1_000);

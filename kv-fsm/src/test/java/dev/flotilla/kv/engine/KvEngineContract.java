@@ -14,26 +14,26 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What every engine promises. */
+/** Contract tests that every storage engine must pass. */
 abstract class KvEngineContract {
   private KvEngine engine;
 
-  /** Opens the engine as what the last life left. */
+  /** Opens the engine on the data that the previous instance left. */
   abstract KvEngine open();
 
-  /** Ends the engine's life the hard way, losing all that is not durable. */
+  /** Crashes the engine, losing everything that is not durable. */
   abstract void crash(KvEngine engine);
 
-  /** A new empty folder; returns its path on the node's disk. */
+  /** Creates an empty directory and returns its path on the node's disk. */
   abstract String emptyFolder(String name) throws Exception;
 
-  /** Names of the files in a folder. */
+  /** Returns the names of the files in a directory. */
   abstract List<String> files(String folder) throws Exception;
 
-  /** Puts a file of somebody else into a folder. */
+  /** Adds a file that does not belong to the engine to a directory. */
   abstract void addFile(String folder, String name) throws Exception;
 
-  /** Damages the file of a checkpoint without which it cannot be opened. */
+  /** Corrupts a file that is required to open the checkpoint. */
   abstract void damage(String folder) throws Exception;
 
   @BeforeEach
@@ -173,7 +173,10 @@ abstract class KvEngineContract {
     assertThat(dump()).isEmpty();
   }
 
-  /** H36: data and applied index are keys of one batch; a crash must not part them. */
+  /**
+   * H36: the data and the applied index are written in one batch, which must be atomic across a
+   * crash.
+   */
   @Test
   void h36_aCrashNeverSplitsABatch() {
     Random random = new Random(36);
@@ -221,7 +224,7 @@ abstract class KvEngineContract {
     assertThat(dump()).containsExactly("a=1");
   }
 
-  /** H39, H42: a checkpoint is durable when it is said to be there. */
+  /** H39, H42: a checkpoint is durable once the call that creates it returns. */
   @Test
   void h39_aCheckpointSurvivesACrash() throws Exception {
     engine.write(new KvBatch().put(bytes("a"), bytes("1")));
@@ -244,7 +247,7 @@ abstract class KvEngineContract {
     assertThat(dump()).containsExactly("a=1");
   }
 
-  /** H30: loud, and the state that was good is still there. */
+  /** H30: the installation fails with an exception, and the previous state remains intact. */
   @Test
   void h30_aDamagedCheckpointDoesNotReplaceTheState() throws Exception {
     engine.write(new KvBatch().put(bytes("a"), bytes("1")));
@@ -310,7 +313,7 @@ abstract class KvEngineContract {
         engine.flush();
         durable = copy(model);
       } else if (choice < 95) {
-        // Losing less than allowed would be no fault, but both engines lose exactly what they may.
+        // The contract allows unflushed writes to survive, but both engines lose all of them.
         crashAndReopen();
         model = copy(durable);
       } else if (choice < 98) {

@@ -31,14 +31,19 @@ final class LargeEngineTest {
     assertThat(bytes).isBetween((long) BLOCK_BYTES / 2, BLOCK_BYTES * 5L / 4);
   }
 
-  /** Every write looks for the record that it replaces. */
+  /**
+   * Lookups of absent keys matter because every write first looks up the record that it replaces.
+   */
   @Test
   @EnabledOnOs(OS.LINUX)
   void theSearchForANewKeyReadsAlmostNothing() throws IOException {
     assertThat(bytesPerRead(1 << 20, 1)).isLessThan(BLOCK_BYTES / 16);
   }
 
-  /** Stores even numbers, and reads even or odd ones. */
+  /**
+   * Stores even-numbered keys, and returns the mean file bytes read per lookup of a present ({@code
+   * odd} is 0) or absent (1) key.
+   */
   private long bytesPerRead(int cacheBytes, int odd) throws IOException {
     int keys = 100_000;
     int reads = 2_000;

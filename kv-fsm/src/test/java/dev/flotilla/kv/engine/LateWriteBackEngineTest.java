@@ -2,7 +2,7 @@ package dev.flotilla.kv.engine;
 
 import java.util.concurrent.Executor;
 
-/** Nothing reaches the engine below before it has to. */
+/** Never runs background drains, so writes reach the underlying engine as late as possible. */
 final class LateWriteBackEngineTest extends WriteBackEngineTest {
   @Override
   Executor drains() {

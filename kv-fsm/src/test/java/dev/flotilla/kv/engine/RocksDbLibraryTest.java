@@ -70,7 +70,7 @@ class RocksDbLibraryTest {
     assertThat(EngineDirectory.list(root.resolve("native"))).hasSize(2);
   }
 
-  /** Needs no temporary folder. */
+  /** A child process that loads the library without a usable temporary directory. */
   static final class LoadingProcess {
     public static void main(String[] arguments) throws IOException {
       RocksDbLibrary.load(List.of(Path.of("/proc/nowhere"), Path.of(arguments[0])));

@@ -52,9 +52,9 @@ class RocksDbNoSpaceTest {
   }
 
   /**
-   * A write is refused and not kept waiting: one that waits inside RocksDB while a flush finds no
-   * room never returns, because the flush that is tried again waits for the write. The other store
-   * sees to it that writes wait: it keeps the thread that flushes busy failing.
+   * A write must fail rather than stall. A write that stalls in RocksDB while a flush lacks disk
+   * space deadlocks, because the retried flush waits for the write. The second store provokes
+   * stalls by occupying the flush thread with failing flushes.
    */
   @Test
   void writesAreRefusedReadsAreServedAndAllIsThereWhenThereIsRoomAgain() throws Exception {
@@ -99,7 +99,7 @@ class RocksDbNoSpaceTest {
     }
   }
 
-  /** Closing does not wait for room, and what was flushed is there. */
+  /** Closing does not wait for disk space, and flushed data survives. */
   @Test
   void aStoreWithoutRoomCanBeClosed() throws Exception {
     Path filler = root.resolve("filler");
@@ -129,7 +129,7 @@ class RocksDbNoSpaceTest {
     written++;
   }
 
-  /** RocksDB looks for room every five seconds. */
+  /** Retries until a write succeeds. RocksDB checks for free space every five seconds. */
   private void awaitWrite(KvEngine engine) {
     long deadlineNanos = System.nanoTime() + Duration.ofSeconds(60).toNanos();
     while (true) {
@@ -154,7 +154,7 @@ class RocksDbNoSpaceTest {
     return ("k" + number).getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Nothing a compression could save room with. */
+  /** Returns incompressible bytes. */
   private static byte[] noise(int seed) {
     byte[] noise = new byte[VALUE_BYTES];
     new Random(seed).nextBytes(noise);

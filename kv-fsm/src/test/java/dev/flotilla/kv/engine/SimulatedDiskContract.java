@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** The contract over the in-memory engine, whose files lie on a simulated disk. */
+/** The engine contract for the in-memory engine, whose files are on a simulated disk. */
 abstract class SimulatedDiskContract extends KvEngineContract {
   static final String STORE = "groups/g1/state";
 

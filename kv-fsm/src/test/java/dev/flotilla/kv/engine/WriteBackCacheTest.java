@@ -155,7 +155,10 @@ final class WriteBackCacheTest {
     assertThat(firsts).containsExactly((byte) 0x7F, (byte) 0x80);
   }
 
-  /** Against a map, round after round through the cache, with scans and segments in between. */
+  /**
+   * Compares the cache with a map while its buffer wraps around many times, with scans and freezes
+   * in between.
+   */
   @Test
   void losesNothingThatIsNotWrittenAndInventsNothing() {
     Random random = new Random(11);
@@ -245,7 +248,7 @@ final class WriteBackCacheTest {
     assertThat(played(large.freeze())).hasSize(all - records);
   }
 
-  /** Records only read crowd each other too, and fall behind the cache without being written. */
+  /** Clean records also collide in buckets, and are evicted without being written back. */
   @Test
   void whatWasOnlyReadIsNeverMixedUp() {
     Random random = new Random(13);

@@ -17,11 +17,11 @@ import java.util.TreeMap;
 import java.util.concurrent.Executor;
 import org.junit.jupiter.api.Test;
 
-/** Memory in front changes nothing of what an engine promises. */
+/** Tests that the write-back cache preserves the contract of the engine that it wraps. */
 class WriteBackEngineTest extends SimulatedDiskContract {
   private static final int BYTES = 8 << 10;
 
-  /** The letters from k on are in the tree. */
+  /** Keys from "k" upward are buffered in the sorted tree, which supports scans. */
   private static final int SCANNED_PREFIX = 'k' << 8;
 
   @Override
@@ -33,7 +33,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
     return new WriteBackEngine(engine, drains(), BYTES, SCANNED_PREFIX);
   }
 
-  /** Who writes what has gathered. */
+  /** Returns the executor that writes buffered records to the underlying engine. */
   Executor drains() {
     return Runnable::run;
   }
@@ -58,7 +58,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
           }
           case 6 -> {
             if (round % 50 == 0) {
-              // Larger than the memory, so it bypasses the cache.
+              // The batch exceeds the cache's capacity, so it bypasses the cache.
               KvBatch batch = new KvBatch().put(bytes("large"), new byte[BYTES]);
               for (String other : List.copyOf(model.keySet())) {
                 if (other.compareTo("jey-2") >= 0 && other.compareTo("key-3") < 0) {
@@ -111,7 +111,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
     }
   }
 
-  /** H36: what reaches the engine below is what some write left, whenever it is looked at. */
+  /** H36: the underlying engine never exposes part of a write batch. */
   @Test
   void h36_theEngineBelowAlwaysStandsAtTheEndOfAWrite() {
     KvEngine below = new InMemoryEngine(new SimulatedDisk(), "elsewhere");
@@ -282,7 +282,7 @@ class WriteBackEngineTest extends SimulatedDiskContract {
           engine.write(new KvBatch().delete(bytes(key)));
           model.remove(key);
         } else {
-          // A value as large as the memory bypasses the cache.
+          // A value as large as the cache's capacity bypasses the cache.
           String value = round + "x".repeat(choice == 20 ? BYTES : random.nextInt(100));
           engine.write(
               model.put(key, value) == null

@@ -13,7 +13,9 @@ import java.util.concurrent.Executors;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-/** As in production: a thread of its own writes to RocksDB while others go on. */
+/**
+ * Tests the write-back engine with a background thread that writes to RocksDB, as in production.
+ */
 final class WriteBackOverRocksDbTest extends RocksDbEngineTest {
   private static final int BYTES = 32 << 10;
   private static final int SCANNED_PREFIX = 'k' << 8;

@@ -16,7 +16,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What every operation of kv.proto needs, including those that are still to come. */
+/** Checks requirements on every operation in kv.proto, including any added later. */
 final class KeyOperationsTest {
   private static final OneofDescriptor OPERATIONS =
       Command.getDescriptor().getRealOneofs().getFirst();
@@ -30,7 +30,7 @@ final class KeyOperationsTest {
                 .isEqualTo(CommandOperation.of(command).isSingleKey()));
   }
 
-  /** Otherwise another command with a used number would be taken for a retry. */
+  /** Otherwise a different command that reuses a sequence number would be mistaken for a retry. */
   @Test
   void everyFieldOfAnOperationChangesItsFingerprint() {
     List<Command> commands = new ArrayList<>();

@@ -21,8 +21,8 @@ import java.util.Random;
 import java.util.function.Function;
 
 /**
- * A log, and what every replica must answer and be after each entry: whatever engine, however cut
- * into batches, wherever it crashed or was replaced by a checkpoint.
+ * A log with the expected results and state after each entry. Every replica must match them,
+ * regardless of its storage engine, batching, crashes and checkpoint installations.
  */
 public final class ReplayedLog<M extends StateMachine> {
   private final List<CommittedEntry> log;
@@ -67,7 +67,10 @@ public final class ReplayedLog<M extends StateMachine> {
         .toList();
   }
 
-  /** Lets replicas with both engines live through the log, each with accidents of its own. */
+  /**
+   * Replays the log on both storage engines, each with different random crashes and checkpoint
+   * installations.
+   */
   public void liveThrough(long seed, Path root, RocksDbResources resources) {
     try (Life memory = new MemoryLife(new Random(seed));
         Life rocks = new RocksLife(new Random(~seed), root, resources)) {
@@ -119,7 +122,7 @@ public final class ReplayedLog<M extends StateMachine> {
           }
           case 4 -> {
             if (saved != null && random.nextBoolean()) {
-              // As a follower that starts anew and is sent a snapshot.
+              // Simulates a new follower that receives a snapshot.
               machine.install(saved);
               durable = machine.applied();
               installs++;
@@ -139,7 +142,7 @@ public final class ReplayedLog<M extends StateMachine> {
       }
       assertThat(machine.stateHash()).as("at %d", index).isEqualTo(hash(index));
       assertThat(describe.apply(machine)).isEqualTo(descriptions.get(index - 1));
-      machine.wake(); // asked or not, it changes nothing
+      machine.wake(); // must have no side effects
     }
 
     @Override

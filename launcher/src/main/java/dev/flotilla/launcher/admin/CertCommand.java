@@ -33,7 +33,8 @@ import picocli.CommandLine.Spec;
 
 /**
  * Implements {@code flotilla cert}, which manages the certificates in a cluster's TLS directory. A
- * holder is the process or person to whom a certificate is issued.
+ * holder is the process or person to whom a certificate is issued. {@link CertificateNames} has a
+ * holder's file name, identity and addresses.
  */
 @Command(
     name = "cert",

@@ -70,6 +70,7 @@ public final class InitCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     ClusterConfig config = options.cluster().config();
     SettingWarnings.ofFile(config).forEach(terminal::printErr);
+    // With false, the replicas compute no hash of their state.
     try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
       BootstrapChecks nodes =
           new BootstrapChecks(

@@ -68,6 +68,7 @@ final class Reconfiguration implements AutoCloseable {
   Reconfiguration(Terminal terminal, ClusterOptions options, String group, Duration leaderTimeout) {
     this.terminal = terminal;
     this.options = options;
+    // False means that the replicas need not report state hashes.
     this.cluster = new ClusterConnection(options.cluster().config(), STATUS_TIMEOUT, false);
     try {
       this.config = cluster.config();

@@ -78,6 +78,7 @@ public final class UpgradeCommand implements Callable<Integer> {
           action == null ? "--force is for finalize." : "There is no action " + action + ".",
           "As in: flotilla upgrade finalize");
     }
+    // With false, the replicas compute no hash of their state.
     try (ClusterConnection cluster = options.connect(TIMEOUT, false)) {
       if (action != null) {
         return finalizeUpgrade(cluster);

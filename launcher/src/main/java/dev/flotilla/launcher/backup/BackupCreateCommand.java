@@ -62,6 +62,7 @@ final class BackupCreateCommand implements Callable<Integer> {
         terminal.printErr(
             "The target is empty, but the cluster has had backups there. Is its disk mounted?");
       }
+      // With read-back, the backup verifies the objects that it reuses from earlier backups.
       BackupJob.Result result =
           new BackupJob(session, ProgressDisplay.meter(textTerminal), writeOptions.readBack())
               .run();

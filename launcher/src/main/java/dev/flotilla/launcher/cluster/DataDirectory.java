@@ -343,7 +343,7 @@ public final class DataDirectory {
   }
 
   /**
-   * Fails if the flags ask for different sharded ({@code KV}) groups or members than the stored
+   * Fails if the flags ask for different slot-owning ({@code KV}) groups or members than the stored
    * cluster has.
    */
   private void requireSameTopology(ClusterConfig stored, ClusterConfig requested) {

@@ -92,6 +92,7 @@ public record JoiningNode(
   }
 
   private Node applyTo(ClusterConfig config, Node node) {
+    // A node's "joins" are the groups that it hosts without being one of their initial members.
     List<Integer> joins = new ArrayList<>(node.joins());
     for (String group : groups) {
       Group found = config.groupNamed(group);
@@ -120,6 +121,7 @@ public record JoiningNode(
           config.nodeName(id) + " has the number " + id + " already.",
           "The next free one is n" + nextId(config) + ".");
     }
+    // Preflight, the check before servers start, lists the configured listen addresses.
     Set<Integer> usedPorts = new HashSet<>();
     Preflight.addresses(config).values().forEach(address -> usedPorts.add(address.port()));
     Node first = config.nodes().getFirst();

@@ -109,8 +109,8 @@ public final class JvmCluster {
   }
 
   /**
-   * Stops one node that the cluster has removed or rejected, if there is such a node, and returns
-   * the reason.
+   * Stops one node that the cluster has removed or has refused to register, if there is such a
+   * node, and returns the reason.
    */
   Optional<String> stopRemovedNode() {
     for (Map.Entry<String, NodeInstance> node : nodes.entrySet()) {

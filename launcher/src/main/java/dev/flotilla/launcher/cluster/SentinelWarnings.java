@@ -14,7 +14,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Warns about advertised balancer addresses that Redis Sentinel clients cannot fail over to. These
+ * Warns about advertised addresses that Redis Sentinel clients cannot fail over to. Balancers can
+ * act as Sentinels on a separate port, where they report one balancer as the master. These
  * addresses do not count as errors or health problems, because a proxy or a container's published
  * port can make them correct.
  */

@@ -16,7 +16,8 @@ import java.util.Optional;
 /**
  * Finds settings that are valid but have no effect, such as a zone that the planner (which places
  * replicas on nodes) does not use. Such settings cause warnings rather than errors, because earlier
- * releases accepted them.
+ * releases accepted them. {@link SentinelWarnings} adds the balancer addresses to which Redis
+ * Sentinel clients cannot fail over.
  */
 public final class SettingWarnings {
   private SettingWarnings() {}

@@ -64,6 +64,7 @@ public final class Supervisor implements AutoCloseable {
       Executors.newSingleThreadScheduledExecutor(
           Thread.ofPlatform().daemon().name("supervisor").factory());
 
+  // Each task reports its failures to Tasks.PROCESS, the process-wide registry of background tasks.
   private final PeriodicTask pollTask = Tasks.PROCESS.named("supervisor");
   private final PeriodicTask inboxTask = Tasks.PROCESS.named("supervisor-inbox");
   private final PeriodicTask fileWriteTask = Tasks.PROCESS.named("supervisor-file");

@@ -137,6 +137,7 @@ public final class ClusterConnection implements AutoCloseable {
     }
   }
 
+  /** Returns the groups to poll, whose leaders (null) and terms (0) are not known yet. */
   private static List<GroupView> groups(CurrentLayout current) {
     Layout known = current.layout();
     return current.config().groups().stream()

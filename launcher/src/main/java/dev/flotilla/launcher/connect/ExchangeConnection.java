@@ -30,6 +30,12 @@ import org.jspecify.annotations.Nullable;
  * thread-safe.
  */
 public final class ExchangeConnection implements StoreConnection, AutoCloseable {
+  /**
+   * The resources of an open connection.
+   *
+   * @param balancers the HTTP client, which fails over between the configured balancers
+   * @param service sends requests and watches through that client
+   */
   private record Resources(
       Balancers balancers, ThreadTimer timer, ExecutorService loop, BalancerService service) {}
 

@@ -54,6 +54,10 @@ public final class TopologyApi {
     return causes;
   }
 
+  /**
+   * Adds a group of the kind {@code kv}, which owns slots, or {@code mvcc}, which is a separate
+   * etcd-style store.
+   */
   public ChangeResult addGroup(NewGroup group, ChangeOptions options) {
     Map<String, @Nullable Object> body =
         Json.object("name", group.name(), "kind", group.kind(), "nodes", group.nodes());

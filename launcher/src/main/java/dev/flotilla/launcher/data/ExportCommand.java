@@ -174,8 +174,8 @@ public final class ExportCommand implements Callable<Integer> {
           redis.run(
               port,
               scope ->
-                  // The feed of changed keys. watchesExpiry() says whether TTL changes are
-                  // included.
+                  // Watches the keys to export (the scope), starting at the groups' current log
+                  // positions. watchesExpiry() says whether TTL changes are included.
                   new FlotillaChanges(
                       exchange::position, exchange::watch, exchange.watchesExpiry(), scope),
               terminal,

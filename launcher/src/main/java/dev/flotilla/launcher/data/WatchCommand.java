@@ -98,7 +98,8 @@ public final class WatchCommand implements Callable<Integer> {
         }
       }
     } catch (NotAppliedException e) {
-      // In flotilla shell, Ctrl-C interrupts the thread and is the normal way to end a watch.
+      // An interrupt causes this exception. In the interactive flotilla shell, Ctrl-C interrupts
+      // the thread and is the normal way to end a watch.
       if (!Thread.currentThread().isInterrupted()) {
         throw e;
       }

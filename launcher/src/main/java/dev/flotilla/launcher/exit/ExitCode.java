@@ -8,7 +8,10 @@ public final class ExitCode {
   public static final int FAILED = 1;
   public static final int USAGE = 2;
   public static final int NOT_FOUND = 3;
+
+  /** The condition of a write did not hold, or another process holds the requested lock. */
   public static final int COMPARE_FAILED = 4;
+
   public static final int NO_QUORUM = 5;
 
   /** The process stopped itself because its disk failed or is damaged. */

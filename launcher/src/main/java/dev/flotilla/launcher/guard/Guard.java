@@ -34,6 +34,8 @@ public final class Guard {
   private long deadline;
   private boolean hasDeadline;
   private boolean mustStop;
+
+  /** Whether the holder has requested an immediate SIGKILL, as it does after losing the lock. */
   private boolean mustKill;
 
   private Guard(LineChannel holder) {

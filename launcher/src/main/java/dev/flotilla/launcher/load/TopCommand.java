@@ -21,7 +21,8 @@ import picocli.CommandLine.Option;
 
 /**
  * Implements {@code flotilla top}, which shows the busiest keys, commands, scripts and users across
- * all balancers.
+ * all balancers. An operation counts as rejected after a client's error, and as failed if the
+ * cluster could not serve it.
  */
 @Command(
     name = "top",

@@ -235,7 +235,8 @@ final class DemoTour {
 
   private void printStatus() {
     terminal.line();
-    // With an empty roster of registered balancers, only the configured ones are shown.
+    // Show only the balancers in the configuration, by passing an empty list (roster) of those that
+    // have registered at runtime.
     ClusterView view =
         fetchView().withBalancers(KnownBalancers.merge(BalancerRoster.EMPTY, true, config));
     terminal.line(new ClusterTable(config, view, false).text(terminal, ""));

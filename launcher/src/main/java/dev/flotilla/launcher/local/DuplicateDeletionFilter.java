@@ -31,6 +31,8 @@ final class DuplicateDeletionFilter implements Predicate<String> {
     if (firstLines.size() > MAX_TRACKED) {
       firstLines.pollFirstEntry();
     }
+    // Only the differing lines of other processes are dropped. The first line passes whenever it
+    // recurs.
     return first == null || first.equals(line);
   }
 }

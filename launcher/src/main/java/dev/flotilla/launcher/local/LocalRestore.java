@@ -127,7 +127,8 @@ final class LocalRestore {
   }
 
   /**
-   * Restores the backup into the nodes, which are starting up.
+   * Restores the backup into the nodes, which are starting up. A marker file exists until the
+   * restore is complete, and so reveals an interrupted one.
    *
    * @param limits the size limits that the nodes run with, for keys, values and a group's mailbox
    *     (its pending requests on a node)

@@ -110,6 +110,7 @@ public final class LogsCommand implements Callable<Integer> {
       throw CommandFailure.usage("--lines must be 0 or more, found " + lines, "");
     }
     Path directory = clusterOption.logDirectory();
+    // A file suffix selects the logs of all processes, and a name selects that of one process.
     String selector =
         name == null ? LogSession.LOG_SUFFIX : name.equals(AUDIT) ? LogSession.AUDIT_SUFFIX : name;
     Predicate<String> matches = line -> line.contains(grep);

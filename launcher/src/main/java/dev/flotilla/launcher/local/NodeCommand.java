@@ -270,6 +270,7 @@ public final class NodeCommand implements Callable<Integer> {
     }
     PrivateDirectory.create(self.directory());
     Preflight.requireDiskSpace(self.directory());
+    // The argument true lets FLOTILLA_LOG_OUTPUT copy the log to standard output.
     StopSignals signals =
         ServerStartup.begin(
             terminal, cluster, self.directory(), overrides, self.name(), true, supervised);

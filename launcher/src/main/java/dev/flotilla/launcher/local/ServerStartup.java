@@ -25,6 +25,8 @@ final class ServerStartup {
    * installs signal handlers. FLOTILLA_LOG_LEVEL overrides the default log level INFO.
    *
    * @param directory the directory that the process writes to
+   * @param overrides the flags and environment variables that override the cluster's configuration
+   *     file
    * @param mayLogToStdout whether FLOTILLA_LOG_OUTPUT=true copies the log to standard output
    * @param supervised whether the process exits with its supervisor, which holds the other end of
    *     the standard input pipe
@@ -89,6 +91,7 @@ final class ServerStartup {
     return supervised ? Optional.empty() : SupervisorInbox.attach(cluster.directory(), signals);
   }
 
+  /** Warns about OpenTelemetry environment variables that have no effect. */
   static void warnAboutTraceSettings(Terminal terminal) {
     BalancerTraces.ignoredVariables()
         .forEach(

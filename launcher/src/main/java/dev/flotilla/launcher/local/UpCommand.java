@@ -54,7 +54,9 @@ import picocli.CommandLine.Option;
 /**
  * Implements {@code flotilla up}, which runs a complete cluster on this machine in the foreground,
  * either in this JVM or as child processes. The cluster's layout (its numbers of groups and nodes,
- * and its ports) comes from the options or from the data directory.
+ * and its ports) comes from the options or from the data directory. Overrides are the settings from
+ * flags and environment variables, which take precedence over the configuration file. The
+ * supervisor starts and stops the nodes and the balancer.
  */
 @Command(
     name = "up",

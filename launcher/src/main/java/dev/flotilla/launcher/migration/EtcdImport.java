@@ -81,7 +81,8 @@ public final class EtcdImport {
   public record Target(URI url, @Nullable SslContext tls, @Nullable String token) {}
 
   /**
-   * Runs the import.
+   * Runs the import. With {@code --once}, it ends after copying the current keys instead of
+   * following changes.
    *
    * @throws CommandFailure if the copy is rejected or cannot continue
    */

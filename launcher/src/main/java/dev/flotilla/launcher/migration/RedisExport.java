@@ -105,6 +105,7 @@ public final class RedisExport {
   /**
    * Runs the export and returns the exit code.
    *
+   * @param changes creates the feed of this cluster's changes to the given selection of keys
    * @param signals installs the signal handlers; called when the initial copy is done and only
    *     changes remain
    * @throws CommandFailure if the copy is rejected or cannot continue
@@ -116,6 +117,7 @@ public final class RedisExport {
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
+    // The host gives the migration its terminal and clock.
     TerminalMigrationHost host = new TerminalMigrationHost(terminal, json, signals);
     try (RedisEndpoint destination = redisOptions.endpoint(Objects.requireNonNull(url));
         RedisEndpoint source = port.endpoint("--from");

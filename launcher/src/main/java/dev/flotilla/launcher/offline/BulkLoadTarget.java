@@ -25,9 +25,14 @@ import java.util.random.RandomGenerator;
 final class BulkLoadTarget implements KeyTarget {
   private final KvBulkLoad load;
   private final KvSettings limits;
+
+  /** Generates the random version ids of a collection's pages. */
   private final RandomGenerator random;
+
   private final ScratchFiles scratch;
   private final CopyReport report;
+
+  /** Collects the Redis function libraries, which are stored together under one key. */
   private final LibraryCatalog libraries = new LibraryCatalog();
 
   BulkLoadTarget(

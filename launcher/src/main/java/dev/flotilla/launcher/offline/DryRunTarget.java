@@ -78,6 +78,7 @@ public final class DryRunTarget implements KeyTarget {
     }
   }
 
+  /** Counts a Redis function library, and reports if the cluster has one with the same name. */
   @Override
   public void writeLibrary(ByteString code) {
     try {

@@ -14,13 +14,14 @@ import java.util.List;
 import java.util.function.LongFunction;
 
 /**
- * Serves reads of a collection from local data, with the responses that a running group would give.
- * A collection is stored as a root record plus numbered parts (the pages of its B+tree). The group
- * id and Raft term of each response are 0.
+ * Serves reads of a Redis collection from local data, with the responses that a running group would
+ * give. A collection is stored as a root record plus numbered parts (the pages of its B+tree). The
+ * group id and Raft term of each response are 0.
  */
 final class LocalReads {
   private LocalReads() {}
 
+  /** Returns the read in a request, which must be a transaction with one operation. */
   static Command operationOf(KvRequest request) {
     return ((KvRequest.Txn) request).ops().getFirst();
   }

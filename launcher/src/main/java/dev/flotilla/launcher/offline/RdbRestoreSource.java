@@ -36,7 +36,8 @@ import java.util.stream.Collectors;
 /**
  * Builds the initial state of a new cluster's groups from Redis RDB files. Every file is read
  * completely and its checksum verified before any node receives data, so a damaged file changes
- * nothing. Requires at least release 0.6's feature level (the cluster-wide format version).
+ * nothing. The nodes must run release 0.6 or later, as shown by the feature level (the cluster-wide
+ * format version).
  */
 public final class RdbRestoreSource implements RestoreSource {
   private static final int SORT_BUFFER_BYTES = 16 << 20;

@@ -31,7 +31,8 @@ public final class ClusterOption {
           "The cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data.")
   private @Nullable String cluster;
 
-  // --balancer and --config are legacy options. If combined with --data-dir, they take precedence.
+  // --balancer and --config are older options for a URL and a cluster file, which --cluster
+  // replaces. If combined with --data-dir, they take precedence.
   @Option(
       names = {"-b", "--balancer"},
       hidden = true)

@@ -40,6 +40,7 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
    * @throws CommandFailure if no node responds
    */
   RestartConnection(ClusterConfig config, String certificate) {
+    // False omits the replicas' state hashes from their status.
     nodes = new ClusterConnection(config, STATUS_TIMEOUT, false, certificate);
     ClusterView view = nodes.fetchView();
     if (view.nodes().stream().noneMatch(ClusterView.Node::answers)) {
@@ -61,6 +62,8 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
     return new BalancerRestart.Environment() {
       @Override
       public List<BalancerSummary> balancers() {
+        // Add the configured balancers to the registered ones, whose recorded states are trusted
+        // (true).
         return KnownBalancers.merge(
             KnownBalancers.read(meta.store(), STATUS_TIMEOUT), true, nodes.config());
       }

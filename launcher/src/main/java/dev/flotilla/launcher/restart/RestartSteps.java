@@ -122,6 +122,7 @@ final class RestartSteps {
   /**
    * Waits until the node may stop, acquires the permit, and transfers the node's leaderships.
    *
+   * @return the permit's stored record, which identifies its holder and the process to stop
    * @throws CommandFailure if the permit could not be acquired in time
    */
   Restart begin(Node node, Duration permitTtl) throws InterruptedException {

@@ -62,7 +62,8 @@ import picocli.CommandLine.Parameters;
  * Redis RDB files. The command rebuilds each group's state locally, stages it on the empty nodes as
  * a seed (the group's initial snapshot), and then bootstraps the groups from the seeds. A backup is
  * normally restored to a cut, a consistent point across all groups' logs. Repeating the command
- * resumes an interrupted restore. The hidden options are used by {@code flotilla up --restore}.
+ * resumes an interrupted restore. The hidden options are used by {@code flotilla up --restore},
+ * which starts a local cluster from a backup.
  */
 @Command(
     name = "restore",

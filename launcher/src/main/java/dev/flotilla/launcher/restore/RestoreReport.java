@@ -35,6 +35,10 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
         .toList();
   }
 
+  /**
+   * Returns {@code mvcc} for a group that stores etcd's keys, and {@code kv} for one that owns
+   * slots.
+   */
   private static String kind(RestoredCluster.Group group) {
     return group.layout().getKind() == GroupKind.GROUP_KIND_MVCC ? "mvcc" : "kv";
   }
@@ -60,7 +64,8 @@ record RestoreReport(RestoredCluster cluster, @Nullable CopyReport imported) {
           "Expired by now: %d of these keys. With --shift-ttl, keys keep the time that they had left."
               .formatted(cluster.expiredKeys()));
     }
-    // The origin is the log position at which all restored groups start.
+    // The origin is the log position at which all restored groups start. Revisions continue from
+    // its index.
     long revisionFloor = cluster.origin().index();
     lines.add(
         "Revisions continue at %d.%s"

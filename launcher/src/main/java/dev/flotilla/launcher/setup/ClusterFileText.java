@@ -24,7 +24,10 @@ final class ClusterFileText {
 
   private ClusterFileText() {}
 
-  /** Returns the file of a new cluster, with one sharded group for every three machines. */
+  /**
+   * Returns the file of a new cluster, with one slot-owning group for every three machines, and one
+   * group for etcd's keys.
+   */
   static String create(String name, List<MachineAddress> addresses) {
     StringBuilder text =
         new StringBuilder(
@@ -85,8 +88,8 @@ final class ClusterFileText {
     template.forEach((key, endpoint) -> ports.put(key, endpoint.advertise().port()));
     ports
         .keySet()
-        // The ports of additional etcd namespaces are in a nested list, which the operator has to
-        // add manually.
+        // Namespaces are additional etcd ports, which serve other groups. They are in a nested
+        // list, which the operator has to add manually.
         .removeIf(key -> key.startsWith("namespaces."));
     String entry = entry(name, address, ports).indent(last.group(1).length()).stripTrailing();
     return text.substring(0, last.end()) + "\n" + entry + text.substring(last.end());

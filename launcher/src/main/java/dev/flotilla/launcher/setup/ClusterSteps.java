@@ -73,7 +73,8 @@ record ClusterSteps(
           e);
     }
     // The users are stored in the metadata group ("meta"), whose members FileLayout takes from the
-    // cluster file. With false, status polls do not ask the replicas for state hashes.
+    // cluster file. The argument false leaves the checksums of the replicas' data out of status
+    // polls.
     try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false);
         MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());

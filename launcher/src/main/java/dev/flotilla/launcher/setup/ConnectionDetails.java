@@ -13,7 +13,10 @@ import org.jspecify.annotations.Nullable;
  * setup finish}.
  *
  * @param sentinels the addresses at which the balancers emulate Redis Sentinel
- * @param token the user's token, or null if the one that an earlier run saved has been revoked
+ * @param masterNames the master names that Sentinel clients ask for
+ * @param token the user's token, or null if the one that an earlier run of the command saved has
+ *     been revoked
+ * @param ca the path of the certificate authority's certificate
  */
 record ConnectionDetails(
     List<String> sentinels,

@@ -139,6 +139,7 @@ public final class SetupCommand implements Runnable {
       throw CommandFailure.failed(
           "Cannot read " + file + ": " + TextFile.describeFailure(e) + ".", "", e);
     }
+    // The result names the processes that still run with the previous cluster file.
     List<String> outdated =
         new BundleInstaller(new SystemdHost(), bundle).install(behindNat, newAuthority);
     ClusterMachine machine = bundle.machine();
@@ -250,6 +251,7 @@ public final class SetupCommand implements Runnable {
         "Also take its address out of your applications' settings.");
   }
 
+  /** Returns the setup steps that act on the running cluster rather than on files. */
   private ClusterSteps clusterSteps(SetupOptions options) {
     return new ClusterSteps(
         options.directory(),

@@ -130,6 +130,7 @@ public final class ShellCommand implements Callable<Integer> {
         if (line.isEmpty() && !session.isContinued()) {
           break;
         }
+        // At the end of the input, run the command that was still waiting for a continuation line.
         int code = line.isPresent() ? session.run(line.get()) : session.runPending();
         if (code != ExitCode.DONE) {
           terminal.printErr("Line %d ended with exit code %d.".formatted(lines.lineNumber(), code));
@@ -143,6 +144,7 @@ public final class ShellCommand implements Callable<Integer> {
       throw CommandFailure.failed(
           "The commands cannot be read: " + e.getMessage() + ".", "Those before it have run.", e);
     }
+    // Fails if a transaction was begun and not committed.
     int finishCode = session.finish();
     return firstFailure == ExitCode.DONE ? finishCode : firstFailure;
   }

@@ -74,7 +74,8 @@ final class ShellCompleter implements Completer {
           .forEach(found::add);
     } else if (words.isEmpty()) {
       found.addAll(command.subcommands().keySet());
-      // These commands need a separate process, so they cannot run in the shell.
+      // These commands cannot run in the shell, because they install signal handlers or need other
+      // JVM options.
       found.removeAll(ShellSession.STANDALONE_COMMANDS);
       found.addAll(List.of("help", "exit"));
       found.addAll(session.isInTransaction() ? List.of("commit", "abort") : List.of("begin"));

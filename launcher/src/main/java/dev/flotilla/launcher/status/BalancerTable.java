@@ -31,6 +31,7 @@ public final class BalancerTable {
     return balancers.isEmpty() ? summary(balancers) : withWarnings(table.text(terminal), balancers);
   }
 
+  /** Appends warnings about advertised addresses that Sentinel clients cannot fail over to. */
   private static String withWarnings(String text, List<BalancerSummary> balancers) {
     return Stream.concat(Stream.of(text), SentinelWarnings.ofRunning(balancers).stream())
         .collect(Collectors.joining(System.lineSeparator()));

@@ -39,6 +39,8 @@ public final class ClusterTable {
   private final ClusterConfig config;
   private final ClusterView view;
   private final Diagnosis diagnosis;
+
+  /** Whether to show the hash by which replicas' states are compared. */
   private final boolean withHash;
 
   public ClusterTable(ClusterConfig config, ClusterView view, boolean withHash) {
@@ -87,6 +89,8 @@ public final class ClusterTable {
    * @param clusterArguments options that select this cluster, appended to suggested commands
    */
   public String text(Terminal terminal, String clusterArguments) {
+    // A leading ">" right-aligns a column. A group's kind says whether it owns slots or is an
+    // etcd-style store.
     Table table =
         new Table(
             "NODE",

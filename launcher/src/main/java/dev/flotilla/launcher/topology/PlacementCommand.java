@@ -20,7 +20,8 @@ import picocli.CommandLine.Parameters;
 
 /**
  * Implements {@code flotilla placement}, which shows and controls the planner: the component that
- * automatically repairs and rebalances the placement of replicas and leaders, one step at a time.
+ * automatically repairs and rebalances the placement of replicas and leaders, one step at a time. A
+ * step's rule names the policy that calls for it, such as draining a node.
  */
 @Command(
     name = "placement",

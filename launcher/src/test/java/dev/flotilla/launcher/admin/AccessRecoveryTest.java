@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The way back of docs/operate/access.md, in a cluster without TLS. */
+/**
+ * Tests the recovery from a lost root token described in docs/operate/access.md, in a cluster
+ * without TLS.
+ */
 @Tag("slow")
 final class AccessRecoveryTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

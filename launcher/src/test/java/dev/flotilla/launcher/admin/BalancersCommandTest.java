@@ -90,7 +90,8 @@ final class BalancersCommandTest {
   }
 
   /**
-   * The file names a machine that is gone as the group's founder, as it does after a replacement.
+   * Starts a balancer from a file whose only initial group member is gone, as after a machine
+   * replacement.
    */
   private void startWithoutFounders(int deadPort) throws IOException {
     Files.writeString(

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Status and metrics of a real cluster, while a group comes and goes. */
+/** Tests the status and metrics of a real cluster while a group is added and removed. */
 @Tag("slow")
 final class ChangingStatusTest {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);

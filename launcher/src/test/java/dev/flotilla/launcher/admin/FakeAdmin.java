@@ -21,9 +21,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
 
-/** Nodes of one group that say of themselves what the test wants; each on a port of its own. */
+/**
+ * Fake admin servers for the nodes of one group. Each listens on a separate port and reports the
+ * status that the test sets.
+ */
 final class FakeAdmin implements AutoCloseable {
-  /** Every cluster file has this group. */
+  /** The ID of the metadata group, which every cluster file has. */
   private static final int META = 1_002;
 
   final List<ChangeMembersRequest> changes = new CopyOnWriteArrayList<>();
@@ -68,7 +71,7 @@ final class FakeAdmin implements AutoCloseable {
     learners = newLearners;
   }
 
-  /** What the node that is asked does. */
+  /** Sets how a node handles a membership change request. */
   void onChange(BiConsumer<Integer, StreamObserver<ChangeMembersProgress>> answer) {
     onChange = answer;
   }

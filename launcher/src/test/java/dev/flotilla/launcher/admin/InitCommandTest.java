@@ -145,7 +145,8 @@ class InitCommandTest {
     try (MetaConnection connection =
         new MetaConnection(FileLayout.of(config), resources.network())) {
       awaitMembersInMeta(connection.store(), 1, 2, 3);
-      // As if a leader had ended after it brought n3 back, and before it wrote that.
+      // Simulates a leader that re-added n3, but stopped before recording that in the metadata
+      // group.
       Members before =
           Members.newBuilder()
               .setIndex(1)
@@ -153,7 +154,7 @@ class InitCommandTest {
               .addMembers(Member.newBuilder().setNode(2))
               .build();
       MetaLayout.updateMembers(connection.store(), 1, before).join();
-      // Its exit code says that meta, which n3 may lead too, has no other member.
+      // The exit code is ignored: the command fails for n3, the metadata group's only member.
       new CommandRun().run("step-down", leaderOfG1(), "--config", file.toString());
       awaitMembersInMeta(connection.store(), 1, 2, 3);
       CommandRun change = new CommandRun();
@@ -162,7 +163,7 @@ class InitCommandTest {
           .isZero();
       awaitMembersInMeta(connection.store(), 1, 2);
     }
-    // With this node the whole group meta is gone.
+    // n3 is the metadata group's only member.
     stop("n3");
     try (FlotillaClient client =
         FlotillaClient.connect(config.node(1).grpc().advertise().toString())) {
@@ -245,7 +246,7 @@ class InitCommandTest {
     Objects.requireNonNull(nodes.remove(name)).join().shutdown(STOP_MILLIS);
   }
 
-  /** Else g1 would begin a second time on n1 to n3, beside the one on n4. */
+  /** Otherwise a second g1 would be bootstrapped on n1 to n3, alongside the one on n4. */
   @Test
   void aGroupThatOnlyLaterMembersHaveIsNotBootstrappedAgain() {
     ReplicaStatus.Builder there =

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** What the commands decide before they call a target or a cluster. */
+/**
+ * Tests how the backup commands resolve and validate options before contacting a target or a
+ * cluster.
+ */
 final class BackupOptionsTest {
   private static final Map<String, String> KEYS =
       Map.of("AWS_ACCESS_KEY_ID", "id", "AWS_SECRET_ACCESS_KEY", "hidden");

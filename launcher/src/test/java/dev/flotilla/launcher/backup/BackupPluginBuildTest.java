@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The start script of a checkout, with a {@code mvn} and a {@code java} that only pretend. */
+/** Tests the start script of a checkout with stubs for {@code mvn} and {@code java}. */
 final class BackupPluginBuildTest {
   private static final String MAVEN =
       """

@@ -23,7 +23,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** No target here is ever called, and every endpoint is on loopback. */
+/**
+ * Tests the parsing of backup targets. No remote target is contacted, and every endpoint is on
+ * loopback.
+ */
 final class TargetSyntaxTest {
   private static final String GENERATION = "0123456789abcdef";
 

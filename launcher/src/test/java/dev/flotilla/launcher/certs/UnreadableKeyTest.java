@@ -24,8 +24,8 @@ import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The commands run in a process of their own, because root reads every file unless it gives that
- * up.
+ * Tests the error for an unreadable key file. The commands run in a separate process, because root
+ * can read any file unless it drops capabilities.
  */
 @Tag("slow")
 @EnabledOnOs(OS.LINUX)

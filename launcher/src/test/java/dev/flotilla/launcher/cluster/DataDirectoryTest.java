@@ -118,7 +118,7 @@ class DataDirectoryTest {
         });
   }
 
-  /** The long flags would start the same cluster in a large JVM. */
+  /** {@code --groups 1 --nodes-per-group 1} would start the same cluster, but in a larger JVM. */
   @Test
   void theFlagThatFitsOneNodeIsSingle() throws Exception {
     prepare(8080, 1, 1);
@@ -127,7 +127,7 @@ class DataDirectoryTest {
         .satisfies(e -> assertThat(e.advice()).contains("as it was (--single)"));
   }
 
-  /** Such a directory was made before there were groups of this kind. */
+  /** Covers data directories that were created before etcd groups existed. */
   @Test
   void aClusterWithoutAnEtcdStaysWithoutOne() throws Exception {
     ClusterConfig first = prepare(8080, 3, 3);
@@ -160,7 +160,10 @@ class DataDirectoryTest {
     assertThat(prepare(8080, 1, 1).tuning().raft().heartbeatNanos()).isEqualTo(40_000_000);
   }
 
-  /** H50: who has no data after the cluster was ready once has lost it. */
+  /**
+   * H50: once the cluster has been ready, a node without data has lost it and must not bootstrap
+   * again.
+   */
   @Test
   void aClusterIsNewUntilItIsBootstrapped() throws Exception {
     assertThat(prepare(8080, 1, 3).bootstrap()).isTrue();

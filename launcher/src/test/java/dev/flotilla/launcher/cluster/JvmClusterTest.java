@@ -131,7 +131,7 @@ class JvmClusterTest {
     }
   }
 
-  /** Of the first node, by name and labels. */
+  /** Returns the first node's metrics, keyed by name and labels. */
   private static Map<String, Double> metrics(ClusterConfig config) throws Exception {
     URI uri = URI.create("http://" + config.node(1).http().advertise() + "/metrics");
     try (HttpClient http = HttpClient.newHttpClient()) {

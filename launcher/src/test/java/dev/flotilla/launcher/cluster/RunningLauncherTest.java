@@ -57,7 +57,7 @@ class RunningLauncherTest {
 
   @Test
   void aHolderThatIsNotHereIsNotToBeSignalled() throws IOException {
-    // In another process namespace the same number is another process, or none.
+    // A PID from another PID namespace refers to a different process here, or to none.
     writeFile(Integer.MAX_VALUE);
     assertThatExceptionOfType(CommandFailure.class)
         .isThrownBy(() ->

@@ -65,7 +65,7 @@ class UnknownPeerTest {
   private static final int UNKNOWN_NODE = 999;
   private static final byte[] VALUE = "good".getBytes(StandardCharsets.UTF_8);
 
-  /** So that no pause of a busy machine changes the leader. */
+  /** Long election timeouts, so that a pause on a busy machine does not change the leader. */
   private static final Overrides PATIENT =
       Overrides.of(
           List.of("timings.election-timeout-min=6s", "timings.election-timeout-max=9s"), Map.of());
@@ -149,7 +149,9 @@ class UnknownPeerTest {
     }
   }
 
-  /** Sends a heartbeat, and waits until the node has taken in what came before the stream's end. */
+  /**
+   * Sends a heartbeat from the unknown node, and waits until the receiver has consumed the stream.
+   */
   private static void heartbeat(int to, long term) throws Exception {
     CompletableFuture<MessageBatch> greeted = new CompletableFuture<>();
     CompletableFuture<Void> ended = new CompletableFuture<>();

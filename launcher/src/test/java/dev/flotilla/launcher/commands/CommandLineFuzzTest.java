@@ -7,7 +7,7 @@ import picocli.CommandLine;
 
 /** Arguments that are nearly valid, separated by line ends. They are parsed and not executed. */
 class CommandLineFuzzTest {
-  /** The parser copies all arguments for each of them. */
+  /** Limits the quadratic cost of the parser, which copies the whole list for each argument. */
   private static final int MAX_ARGUMENTS = 100;
 
   @Test

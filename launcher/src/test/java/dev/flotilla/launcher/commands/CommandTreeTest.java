@@ -21,8 +21,8 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.UsageMessageSpec;
 
 /**
- * The commands from the outside: arguments in, exit code and text out, over a balancer that answers
- * as told.
+ * Black-box tests of the CLI's exit codes and output, against a stub balancer with canned
+ * responses.
  */
 class CommandTreeTest {
   @TempDir Path temp;

@@ -17,7 +17,10 @@ final class BalancerFinderTest {
     silence.complete(false);
   }
 
-  /** Each address says how its balancer behaves. */
+  /**
+   * Returns the selected balancer. Each fake address, such as "dead" or "ready", determines its
+   * balancer's behavior.
+   */
   private String find(String ofFile, String registered) {
     BalancerFinder finder =
         new BalancerFinder(

@@ -7,7 +7,10 @@ import dev.flotilla.testing.Fuzzer;
 import java.nio.charset.StandardCharsets;
 import org.junit.jupiter.api.Test;
 
-/** A line of a batch is refused in a line of plain text, or becomes one JSON object. */
+/**
+ * Every input line is either rejected with a one-line plain-text message or parsed into one JSON
+ * object.
+ */
 class BatchLineFuzzTest {
 
   @Test

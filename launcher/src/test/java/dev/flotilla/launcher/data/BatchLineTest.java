@@ -14,7 +14,7 @@ class BatchLineTest {
         .findFirst();
   }
 
-  /** What is sent for a line, or why it is not. */
+  /** Returns the JSON that is sent for a line, or the reason why the line is rejected. */
   private static String text(String line) {
     return shown(parse(false, line));
   }

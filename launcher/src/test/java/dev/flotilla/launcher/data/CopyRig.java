@@ -60,7 +60,7 @@ final class CopyRig implements AutoCloseable {
     return servers.getLast();
   }
 
-  /** A Redis that has loaded the file, with all the checks that it has for a stranger's. */
+  /** Starts a Redis that loads the RDB file with full validation of untrusted payloads. */
   RedisProcess redisOn(Path file) throws IOException {
     return redis(
         "--dir",
@@ -86,7 +86,7 @@ final class CopyRig implements AutoCloseable {
     return Stream.concat(Stream.of(words), Stream.of("--cluster", "" + clusterFile)).toList();
   }
 
-  /** The words that start the program in a process, with the heap that the start script gives. */
+  /** Returns the command line that runs the CLI in a new JVM, with the start script's heap size. */
   static List<String> program() {
     return List.of(
         Path.of(System.getProperty("java.home"), "bin", "java").toString(),

@@ -59,8 +59,8 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 /**
- * Live copies in both directions, whose application writes from the copy's own callbacks. So each
- * write and fault falls in a known stage. {@code -Dflotilla.seeds=N} runs more seeds.
+ * Tests live copies in both directions. The application's writes run in the copy's callbacks, so
+ * each write and fault happens at a known stage. {@code -Dflotilla.seeds=N} runs more seeds.
  */
 @Tag("slow")
 @Timeout(240)
@@ -90,7 +90,10 @@ final class CutoverTest {
   /** Runs after each batch of the first copy and of the verifications. */
   private Action duringPasses = () -> {};
 
-  /** Each runs once the copy has asked for the stop again. The stop follows the last at once. */
+  /**
+   * Actions that run one per round while the copy is ready for cutover. The stop is requested
+   * immediately after the last action.
+   */
   private final Queue<Action> whenReady = new ArrayDeque<>();
 
   private Action afterStop = () -> {};
@@ -229,7 +232,10 @@ final class CutoverTest {
     assertEqual(report);
   }
 
-  /** A field expires every few milliseconds, and a small hash with its last field now and then. */
+  /**
+   * A field expires every few milliseconds. Less often, a small hash disappears because its only
+   * field expires.
+   */
   @ParameterizedTest
   @CsvSource({
     "REDIS_8_SERVER, true, false",
@@ -545,7 +551,7 @@ final class CutoverTest {
 
     @Override
     public void sleep(Duration time) {
-      // A second ends the pause between two rounds, so one round follows each action.
+      // Skipping one second ends the pause between rounds, so one round follows each action.
       skippedNanos += 1_000_000_000;
       if (isStopped && time.isPositive()) {
         run(duringObservation);

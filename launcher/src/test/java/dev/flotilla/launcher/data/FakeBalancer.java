@@ -18,14 +18,14 @@ import java.util.TreeMap;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A balancer over a map in memory, which answers otherwise when it is told to. */
+/** A fake balancer backed by an in-memory map. Tests can script other responses. */
 public final class FakeBalancer implements AutoCloseable {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
   /** Keys and values are text; the revision counts all writes. */
   record Value(String text, long revision, String expiresIn) {}
 
-  /** Something to answer instead. */
+  /** A response that replaces the normal handling of one request. */
   private record Scripted(String method, int status, String body) {}
 
   final Map<String, Value> values = new TreeMap<>();
@@ -33,7 +33,7 @@ public final class FakeBalancer implements AutoCloseable {
   /** Method, path and query of each request. */
   public final List<String> requests = new ArrayList<>();
 
-  /** The client id and the number of each request, as in {@code null null}. */
+  /** The client id and sequence number of each request, or {@code null null} if it had neither. */
   final List<String> identities = new ArrayList<>();
 
   /** The bodies of the batches. */
@@ -41,18 +41,18 @@ public final class FakeBalancer implements AutoCloseable {
 
   String lastBody = "";
 
-  /** Done before the next PUTs, one each: what others do in between. */
+  /** Actions that simulate concurrent clients. One runs before each PUT. */
   final Deque<Runnable> beforePut = new ArrayDeque<>();
 
-  /** Fewer keys a page than are asked for. */
+  /** The maximum number of keys per page, even if a request asks for more. */
   int pageKeys = 1_000;
 
-  /** A larger value in a batch makes it refused as a whole. */
+  /** A longer value causes its whole batch to be rejected. */
   int mostValueChars = 100;
 
   public boolean ready = true;
 
-  /** The token that requests need; empty = none. */
+  /** The token that requests need, or empty if they need none. */
   public String token = "";
 
   private final Deque<Scripted> scripted = new ArrayDeque<>();
@@ -90,7 +90,7 @@ public final class FakeBalancer implements AutoCloseable {
     return values.get(key).text();
   }
 
-  /** The next request of this method is answered so, and does nothing. */
+  /** Makes the next request with this method return the given response and have no effect. */
   public void answerNext(String method, int status, String body) {
     scripted.add(new Scripted(method, status, body));
   }
@@ -167,7 +167,7 @@ public final class FakeBalancer implements AutoCloseable {
     answer(exchange, value == null ? 201 : 200, "");
   }
 
-  /** Only the sum: what a balancer refuses is scripted. */
+  /** Adds without validation. Tests script any rejections. */
   private void addTo(HttpExchange exchange, String key) throws IOException {
     String query = exchange.getRequestURI().getQuery();
     long by = Long.parseLong(query.substring("add=".length()).split("&")[0]);

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** No command takes the answer of another web server for a result. */
+/** No command mistakes the response of an unrelated web server for a result. */
 class ForeignServerTest {
   @TempDir private Path temp;
 

@@ -17,11 +17,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Live copies into a target that has no room for all keys. */
+/** Tests live copies into a destination that is too small for all keys. */
 @Tag("slow")
 @Timeout(240)
 final class FullTargetTest {
-  /** 4 MB, in keys that expire, as those of a cache do. */
+  /** A script that writes 4 MB of keys with TTLs, like a cache. */
   private static final String FILL =
       "for i = 1, 2000 do redis.call('set', 'page:' .. i, string.rep('x', 2000), 'EX', 9000) end";
 

@@ -42,7 +42,10 @@ class GuardedCommandTest {
     assertThat(file).hasContent("42");
   }
 
-  /** It says that it runs, and then only ends by a signal. */
+  /**
+   * Returns a script that writes "runs" to the file and loops forever. On SIGTERM it appends
+   * "ended" and exits.
+   */
   private String endless(Path file) {
     return "exec 2>/dev/null; trap 'echo ended >> "
         + file
@@ -89,7 +92,7 @@ class GuardedCommandTest {
         .hasMessageContaining("no-such-program");
   }
 
-  /** Holds something in a process of its own. */
+  /** A separate process that runs a command under a fake lock. */
   static final class Holder {
     public static void main(String[] command) throws InterruptedException {
       GuardedCommand.HeldLock renewed =
@@ -100,8 +103,8 @@ class GuardedCommandTest {
   }
 
   /**
-   * Sends signals to a holder once the script has said that it runs. The end of the output is the
-   * end of all who can write to it.
+   * Signals a {@link Holder} once the script has printed "runs", and returns its exit code. EOF on
+   * the output shows that all processes that inherited it have exited.
    */
   private static int exitAfter(String script, String... signals) throws Exception {
     Process holder =

@@ -33,7 +33,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From an export, and from one store that speaks etcd's API to another. */
+/** Tests importing from an export file, and copying between two etcd-compatible stores. */
 @Timeout(value = 120, unit = TimeUnit.SECONDS)
 @Tag("slow")
 class ImportCommandTest {

@@ -22,9 +22,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * A collection goes both ways through commands that have the start script's heap, and stay within
- * 512 MiB in all. The long form has {@code -Dflotilla.elements=10000000}, and any of the types in
- * {@code -Dflotilla.types=list,set,hash,zset,stream}.
+ * Imports and exports a large collection. The commands run with the start script's heap size and
+ * must stay within 512 MiB of resident memory. For a long run, set {@code
+ * -Dflotilla.elements=10000000} and any of the types in {@code
+ * -Dflotilla.types=list,set,hash,zset,stream}.
  */
 @Tag("slow")
 @Timeout(value = 2, unit = TimeUnit.HOURS)
@@ -68,7 +69,7 @@ final class LargeCollectionTest {
 
   /** Returns Redis's digest. */
   private String fill(String type) throws IOException {
-    // Few elements are wider, so that they too pass what an export holds in memory.
+    // Pad the elements, so that even a short run exceeds what an export buffers in memory.
     int padding = 6_000_000 / ELEMENTS;
     for (int from = 1; from <= ELEMENTS; from += STEP) {
       CopyRig.script(
@@ -109,7 +110,7 @@ final class LargeCollectionTest {
     assertThat(server.call("DEBUG DIGEST")).isEqualTo(digest);
   }
 
-  /** Returns the file with its output. */
+  /** Runs a command, checks its peak memory, and returns the file with its output. */
   private Path run(List<String> words) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(CopyRig.program());
     command.addAll(words);

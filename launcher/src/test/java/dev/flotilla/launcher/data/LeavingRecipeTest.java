@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of "Going back to Redis". Only the addresses are replaced. */
+/** Runs the commands of the manual page "Going back to Redis". Only the addresses are replaced. */
 @Tag("slow")
 @Timeout(240)
 final class LeavingRecipeTest {
@@ -81,7 +81,7 @@ final class LeavingRecipeTest {
     }
     if (shown.contains("Ctrl-C")) {
       awaitText(out, "Ctrl-C");
-      // The program takes SIGTERM as it takes Ctrl-C.
+      // The program handles SIGTERM like Ctrl-C.
       process.destroy();
     }
     assertThat(process.waitFor()).as(Files.readString(err)).isZero();

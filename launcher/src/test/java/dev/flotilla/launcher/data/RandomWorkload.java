@@ -12,11 +12,11 @@ import java.util.stream.Gatherers;
 import java.util.stream.Stream;
 
 /**
- * Random commands on keys of every type in two databases, and a full dump that shares no code with
- * a copy.
+ * Random commands on keys of every type in two databases, and a full dump that is independent of
+ * the copy code under test.
  */
 final class RandomWorkload {
-  /** The collections with the number 0 are large enough to be synchronised by their differences. */
+  /** Makes the collections whose names end in 0 large enough to be synchronised incrementally. */
   private static final String FILL =
       """
       for i = 1, 1100 do

@@ -34,7 +34,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
-/** Live copies follow the failovers of a real Sentinel and of a Redis Cluster. */
+/**
+ * Tests that live imports and exports follow failovers of a real Redis Sentinel and Redis Cluster.
+ */
 @Tag("slow")
 @Timeout(240)
 final class RedisFailoverTest {
@@ -95,7 +97,7 @@ final class RedisFailoverTest {
         .formatted(FreePorts.base(), sentinel.port);
   }
 
-  /** The old master goes on answering as a master for some seconds. */
+  /** Forces a failover. The old master keeps acting as a master for several seconds. */
   private void failOverBySentinel() {
     try (RespSocket admin = sentinel.connect()) {
       await(admin, "SENTINEL FAILOVER shop", "+OK");

@@ -61,7 +61,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** From a real Redis into the cluster and back, by files and by live copies. */
+/** Copies data from a real Redis into the cluster and back, through files and live copies. */
 @Tag("slow")
 @Timeout(240)
 final class RedisRoundTripTest {
@@ -172,7 +172,10 @@ final class RedisRoundTripTest {
             "stream");
   }
 
-  /** What is known of a Redis beyond its digest, without the layout of streams. */
+  /**
+   * Returns a server's digest, functions, expiry times and stream details, without radix tree
+   * statistics.
+   */
   private static List<String> facts(RespSocket server, boolean withTimes) throws IOException {
     List<String> facts = new ArrayList<>();
     for (String command : List.of("DEBUG DIGEST", "FUNCTION LIST WITHCODE")) {
@@ -337,7 +340,10 @@ final class RedisRoundTripTest {
         .exchange();
   }
 
-  /** Exports one key, and acts before each read of its parts. Returns the problems. */
+  /**
+   * Exports one key, running the action before each read of its pages. Returns the reported
+   * problems.
+   */
   private static List<String> exportWhile(String key, Callable<?> action, OutputStream out)
       throws InterruptedException {
     List<String> problems = new ArrayList<>();
@@ -409,7 +415,9 @@ final class RedisRoundTripTest {
         .contains("third in database 3: the target has only the database 0");
   }
 
-  /** Runs a copy that follows changes, acts meanwhile, and presses Ctrl-C. */
+  /**
+   * Starts a live copy, runs the action once the copy follows changes, and then simulates Ctrl-C.
+   */
   private static CommandRun following(Follower follower, ThrowingCallable meanwhile)
       throws Throwable {
     StopSignals signals = new StopSignals();
@@ -478,7 +486,10 @@ final class RedisRoundTripTest {
         .doesNotContain("Comparing again");
   }
 
-  /** Writes whenever a watch begins. Only a watch that is asked to catch up delivers anything. */
+  /**
+   * Exports with a lagging watch: the writes run whenever a watch starts, and only a catch-up watch
+   * delivers events.
+   */
   private CommandRun exportWithALateWatch(String writes, int exitCode) throws Exception {
     write(here, "SET a 1");
     RedisExport command =

@@ -14,7 +14,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** {@code flotilla txn}, alone and behind the shell's commit. JSON has single quotes here. */
+/**
+ * Tests {@code flotilla txn}, directly and through the shell's {@code commit}. JSON is written with
+ * single quotes here.
+ */
 final class TxnCommandTest {
   private static final String GET = json("{'op':'get','key':'a'}\n");
 

@@ -11,23 +11,26 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A process that looks like a launcher: its command line names the main class, {@code cluster.json}
- * names it, and it is said to hold the lock. It waits for its input to end.
+ * A process that looks like a launcher: its command line contains the main class, {@code
+ * cluster.json} has its pid, and a fake probe reports it as the lock holder. The process runs until
+ * its input ends.
  */
 final class FakeLauncher implements AutoCloseable {
   private static final String MAIN = "dev.flotilla.launcher.Main";
 
   final Process process;
 
-  /** A clock that only waiting moves. */
+  /** A fake clock that advances only when a poller sleeps. */
   final AtomicLong nanos = new AtomicLong();
 
   /**
-   * @param ignoresTerm whether SIGTERM does nothing to it
+   * Starts the process.
+   *
+   * @param ignoresTerm whether the process ignores SIGTERM
    */
   FakeLauncher(boolean ignoresTerm) throws IOException {
     String trap = ignoresTerm ? "trap '' TERM; " : "";
-    // The shell has set its traps when it answers.
+    // The echo signals that the shell has installed its trap.
     process = new ProcessBuilder("sh", "-c", trap + "echo here; read line; exit 0", MAIN).start();
     BufferedReader answer = process.inputReader(StandardCharsets.UTF_8);
     if (!"here".equals(answer.readLine())) {
@@ -35,7 +38,7 @@ final class FakeLauncher implements AutoCloseable {
     }
   }
 
-  /** Writes the {@code cluster.json} that names it. */
+  /** Writes a {@code cluster.json} with the pid of the fake launcher. */
   void write(Path directory, String balancer) throws IOException {
     write(directory, process.pid(), System.currentTimeMillis(), balancer);
   }
@@ -56,13 +59,15 @@ final class FakeLauncher implements AutoCloseable {
             + "\"},\"groups\":[],\"nodeArguments\":[]}");
   }
 
-  /** It holds every lock while it is alive. */
+  /** Returns a probe that reports the process as the holder of every lock while it is alive. */
   RunningLauncher.LockProbe locks() {
     return directory ->
         process.isAlive() ? Optional.of(Long.toString(process.pid())) : Optional.empty();
   }
 
-  /** One that waits for the end of the process, and then as long as it likes. */
+  /**
+   * Returns a poller whose sleep waits for the process to exit and then advances the fake clock.
+   */
   Poller untilItEnds() {
     return new Poller(
         nanos::get,
@@ -72,7 +77,7 @@ final class FakeLauncher implements AutoCloseable {
         });
   }
 
-  /** One that only moves the clock. */
+  /** Returns a poller whose sleep only advances the fake clock. */
   Poller withoutWaiting() {
     return new Poller(nanos::get, millis -> nanos.addAndGet(millis * 1_000_000));
   }

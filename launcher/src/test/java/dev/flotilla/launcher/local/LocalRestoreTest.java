@@ -25,7 +25,10 @@ final class LocalRestoreTest {
 
   private final @Nullable String before = System.getProperty(SCRIPT);
 
-  /** Answers as for a backup whose damage shows only when its data is read. */
+  /**
+   * Installs a fake {@code flotilla} script that reports a damaged backup only with {@code
+   * --read-data}.
+   */
   @BeforeEach
   void useScript() throws IOException {
     Path script =

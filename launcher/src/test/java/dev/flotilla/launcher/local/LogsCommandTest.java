@@ -34,7 +34,10 @@ class LogsCommandTest {
     return logs(millis -> {}, arguments);
   }
 
-  /** Following ends when what is done between two looks says so. */
+  /**
+   * Runs the command. With {@code -f}, it stops after four polls and calls the sleeper after each
+   * empty one.
+   */
   private int logs(Poller.Sleeper sleeper, String... arguments) {
     List<String> all = new ArrayList<>(List.of("--data-dir", directory.toString()));
     all.addAll(List.of(arguments));
@@ -125,7 +128,7 @@ class LogsCommandTest {
           }
         };
     assertThat(logs(meanwhile, "-f")).isEqualTo(ExitCode.DONE);
-    // Looks 1 and 3 find nothing and rest; 2 and 4 find what was written meanwhile.
+    // Polls 1 and 3 find nothing and sleep; polls 2 and 4 find the lines written meanwhile.
     assertThat(run.out()).isEqualTo(at(1, "one") + at(2, "pause 1") + at(2, "pause 2"));
   }
 

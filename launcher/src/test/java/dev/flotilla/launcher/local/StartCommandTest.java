@@ -63,7 +63,7 @@ class StartCommandTest {
         all.toArray(String[]::new));
   }
 
-  /** One that comes up at once. */
+  /** Simulates a launcher process that is ready immediately. */
   private Process comesUp(List<String> command, Path output) throws IOException {
     started.add(command);
     launcher.write(directory, balancer.address());
@@ -187,7 +187,7 @@ class StartCommandTest {
   @Test
   void patienceEndsAndTheProcessStays() throws IOException {
     balancer.ready = false;
-    // Looks are counted instead of timed: each costs a request.
+    // Each poll sends a real request, so the fake clock passes the timeout in one step.
     Poller impatient = new Poller(nanos::get, millis -> nanos.addAndGet(300_000_000_000L));
     int code =
         run.run(

@@ -65,7 +65,7 @@ class StopCommandTest {
   void withKillItIsKilledAfterTheTimeout() throws IOException, InterruptedException {
     try (FakeLauncher launcher = new FakeLauncher(true)) {
       launcher.write(directory, "127.0.0.1:1");
-      // The first ten seconds pass at once; then the process is waited for.
+      // Skip the first ten seconds on the fake clock, then really wait for the process.
       Poller poller =
           new Poller(
               launcher.nanos::get,

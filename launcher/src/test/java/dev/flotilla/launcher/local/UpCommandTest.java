@@ -141,7 +141,7 @@ class UpCommandTest {
   void aFlagThatContradictsTheFolderIsRefused(@TempDir Path folder) throws Exception {
     DataDirectory directory = new DataDirectory(folder);
     prepare(directory, "--groups=2", "--nodes=4");
-    // The default of --groups counts too, once it is given.
+    // An explicit --groups conflicts even if it has the default value.
     for (String flag :
         List.of("--groups=1", "--groups=3", "--nodes-per-group=1", "--nodes=3", "--single")) {
       assertThatThrownBy(() -> prepare(directory, flag))
@@ -153,7 +153,7 @@ class UpCommandTest {
     }
   }
 
-  /** A start would write its own addresses and folders into the file. */
+  /** Starting the cluster would overwrite the addresses and directories in the file. */
   @Test
   void aFileOfAnotherOriginIsNotTakenOver(@TempDir Path folder) throws Exception {
     DataDirectory directory = new DataDirectory(folder);
@@ -170,7 +170,10 @@ class UpCommandTest {
     }
   }
 
-  /** Settings are checked after the layout, so a wrong one shows that without a start. */
+  /**
+   * Settings are validated after the layout, so an error about a setting proves that the layout was
+   * accepted without starting a cluster.
+   */
   @Test
   void upAcceptsTheFoldersLayout(@TempDir Path folder) throws Exception {
     String port = "--base-port=" + FreePorts.base();

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** From a real etcd to a cluster in this JVM. Each test has a prefix of its own. */
+/** Imports from a real etcd into a cluster in this JVM. Each test uses a separate key prefix. */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("slow")
 class EtcdImportTest {

@@ -267,7 +267,7 @@ final class RedisImportTest {
       write("SET later 1");
       awaitHere("GET later", "$1 1");
 
-      // Only the last comparison can find these.
+      // With notifications off, only the final comparison can find these changes.
       write("CONFIG SET notify-keyspace-events ", "EXPIRE silent 1000", "LSET jobs 0 c");
       write("LSET jobs 1 b");
     } finally {

@@ -14,7 +14,7 @@ import org.awaitility.Awaitility;
 public final class RedisProcess implements AutoCloseable {
   public final int port;
 
-  /** Where it saves its keys. */
+  /** The server's RDB file. */
   public final Path dump;
 
   private final Process process;

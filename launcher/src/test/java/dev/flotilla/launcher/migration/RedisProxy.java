@@ -24,11 +24,14 @@ import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 
 /**
- * Stands before a real Redis, to answer as other servers do, and to act at an exact point of a
- * copy. Its commands have no line ends in their words.
+ * A proxy for a real Redis that rewrites replies to imitate other servers, and runs actions at
+ * exact points of an import or export. Command arguments must not contain line breaks.
  */
 final class RedisProxy implements AutoCloseable {
-  /** Gets a command and Redis's reply. An exception closes the connection. */
+  /**
+   * Maps a command and Redis's reply to the reply that the client gets. An exception closes the
+   * connection.
+   */
   interface Rule {
     Reply answer(List<String> command, Reply real) throws IOException;
   }
@@ -51,7 +54,7 @@ final class RedisProxy implements AutoCloseable {
           Thread.startVirtualThread(() -> serve(client));
         }
       } catch (IOException e) {
-        // It is closed.
+        // The listener was closed.
       }
     });
   }
@@ -72,7 +75,10 @@ final class RedisProxy implements AutoCloseable {
     on("INFO", (_, real) -> bulk(edit.apply(((Reply.Bulk) real).value().toString(ISO_8859_1))));
   }
 
-  /** Acts once, between Redis's answer to such a command for this key and its delivery. */
+  /**
+   * Runs the action once, after Redis has replied to the named command for the key but before the
+   * reply is forwarded.
+   */
   void after(String name, String key, Action action) {
     AtomicBoolean isDone = new AtomicBoolean();
     on(
@@ -85,7 +91,10 @@ final class RedisProxy implements AutoCloseable {
         });
   }
 
-  /** For a rule: closes its connection, and lets later ones reach another server. */
+  /**
+   * Closes the current connection and directs new ones to another server. Must be called from a
+   * {@link Rule}.
+   */
   void failOver(RedisProcess other) throws IOException {
     upstream = other.url();
     throw new IOException("failover");
@@ -117,7 +126,7 @@ final class RedisProxy implements AutoCloseable {
         client.getOutputStream().write(encode(reply).getBytes(ISO_8859_1));
       }
     } catch (IOException | OutageException e) {
-      // The copy sees a closed connection.
+      // The client sees a closed connection.
     }
   }
 

@@ -35,7 +35,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
-/** {@code import --redis} says Equal, and deletes, only for a source that is whole and current. */
+/**
+ * Tests that {@code import --redis} reports "Equal" and prunes keys only if the source is complete
+ * and up to date.
+ */
 @Tag("slow")
 @Timeout(240)
 final class RedisSourceTest {
@@ -123,7 +126,7 @@ final class RedisSourceTest {
     proxy.editInfo(info -> info.replaceAll("(?m)^db\\d+:.*\r\n", ""));
   }
 
-  /** The second read of a string is that of the first comparison. */
+  /** Runs the action on the key's second GET, which belongs to the first comparison pass. */
   private void afterComparing(String key, RedisProxy.Action action) {
     AtomicInteger reads = new AtomicInteger();
     proxy.on(

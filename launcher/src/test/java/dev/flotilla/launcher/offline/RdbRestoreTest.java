@@ -55,7 +55,7 @@ final class RdbRestoreTest {
                     + " end)"));
   }
 
-  /** Builds the groups from all RDB files in the folder. */
+  /** Runs a dry-run restore from all RDB files in the directory, and returns the exit code. */
   private int restore(boolean partial) throws IOException {
     Path cluster =
         Files.writeString(

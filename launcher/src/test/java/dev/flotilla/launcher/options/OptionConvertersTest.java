@@ -18,7 +18,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 
-/** Values as the real tree of commands reads them. No command runs. */
+/** Tests how the real command tree parses option values. No command runs. */
 final class OptionConvertersTest {
   private static CommandSpec parse(String... arguments) {
     return CommandTree.forCommand(new CommandRun().terminal, arguments[0])

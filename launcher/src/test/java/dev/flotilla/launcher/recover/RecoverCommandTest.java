@@ -36,7 +36,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes in this JVM, over sockets. */
+/** Tests {@code flotilla recover} against nodes that run in this JVM and use real sockets. */
 @Tag("slow")
 @Timeout(90)
 final class RecoverCommandTest {
@@ -159,7 +159,7 @@ final class RecoverCommandTest {
     }
   }
 
-  /** Whoever writes {@code --keep 1m} may mean a month. */
+  /** A user who writes {@code --keep 1m} may mean a month, not a minute. */
   @Test
   void pruningShowsItsCutOff() throws Exception {
     found(1, "  - {name: g1, nodes: [n1]}\n");
@@ -211,7 +211,7 @@ final class RecoverCommandTest {
       assertThat(client.put(ofFirst, "after")).isGreaterThan(lostRevision);
     }
 
-    // Together they are all of the old meta and g1, and n3 is no peer of theirs.
+    // n1 and n2 are all the members of the old meta and g1, and share no group with n3.
     for (int id : List.of(1, 2)) {
       String why;
       try {

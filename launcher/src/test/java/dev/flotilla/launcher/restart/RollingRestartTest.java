@@ -31,7 +31,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** One group on manual time. A restarted node is away for a while, and then caught up at once. */
+/**
+ * Simulates one group with a manual clock. A restarted node is down for a while, and catches up
+ * immediately on its return.
+ */
 final class RollingRestartTest implements RestartSteps.Cluster, StateStore {
   private static final long NEVER = Long.MAX_VALUE;
 

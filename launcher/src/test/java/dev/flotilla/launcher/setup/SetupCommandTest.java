@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The steps that need no running cluster. {@code ThreeMachinesIT} runs all of them. */
+/** Tests the setup steps that need no running cluster. {@code ThreeMachinesIT} covers all steps. */
 final class SetupCommandTest {
   private static final String CREATE = "create 10.0.0.1 10.0.0.2 10.0.0.3";
 

@@ -20,7 +20,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A change that never ends, and a user who stops waiting for it. */
+/** Tests interrupting a command that waits for a cluster change that never finishes. */
 final class InterruptedCommandTest {
   private static final String[] GOES_ON = {"The change goes on", "flotilla status"};
 

@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The shell in front of a real cluster: from a pipe, and typed into a terminal. */
+/** Tests the shell against a real cluster, with input from a pipe and from a terminal. */
 @Tag("slow")
 final class ShellCommandTest {
   @TempDir private static Path temp;
@@ -198,7 +198,7 @@ final class ShellCommandTest {
         .isEqualTo(PosixFilePermissions.fromString("rwx------"));
 
     try (Typist typist = new Typist(history)) {
-      typist.enter("\u0010"); // Ctrl-P: the line before
+      typist.enter("\u0010"); // Ctrl-P recalls the previous line
     }
     assertThat(run.outLines()).endsWith("wow!!  \\n", "wow!!  \\n");
   }
@@ -257,7 +257,7 @@ final class ShellCommandTest {
     assertThat(run.err()).contains("not a pattern");
   }
 
-  /** Types into a shell of its own, each line when its prompt has appeared. */
+  /** Starts an interactive shell and types each line once its prompt has appeared. */
   private final class Typist implements AutoCloseable {
     /** JLine turns on bracketed paste before each prompt. */
     private static final Pattern READS_A_LINE = Pattern.compile("\\e\\[\\?2004h");

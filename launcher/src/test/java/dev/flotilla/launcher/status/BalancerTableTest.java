@@ -9,7 +9,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** The status warns of addresses that Sentinel clients cannot fail over to. */
 final class BalancerTableTest {
-  /** Takes the state, and then the HTTP, Redis and optional Sentinel addresses. */
+  /** Parses a description: the state, then the HTTP, Redis and optional Sentinel addresses. */
   private static BalancerSummary balancer(String name, String description) {
     String[] words = (description + " ").split(" ", -1);
     return new BalancerSummary(name, words[0], 0, "", words[1], "", words[2], words[3], List.of());

@@ -31,7 +31,7 @@ class LimitsCommandTest {
     balancer.answerNext(method, 200, Json.text(report));
   }
 
-  /** It has the time to ask twice. */
+  /** Runs {@code limits raise} with a fake clock that allows two polls before the timeout. */
   private int raise() {
     Poller poller = new Poller(() -> nanos, _ -> nanos += TimeUnit.MINUTES.toNanos(1));
     return run.run(new LimitsCommand(run.terminal, poller), "raise", "-c", balancer.url());

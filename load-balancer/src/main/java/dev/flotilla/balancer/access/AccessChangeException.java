@@ -16,7 +16,9 @@ public final class AccessChangeException extends RuntimeException {
     NO_SUCH_ROLE("role name not found"),
     NO_ROLE_NAME("role name is empty"),
     ROLE_NOT_GRANTED("role is not granted to the user"),
+    /** The role does not have the permission that is to be revoked. */
     PERMISSION_NOT_GRANTED("permission is not granted to the role"),
+    /** A request to grant a permission does not specify one. */
     PERMISSION_NOT_GIVEN("permission not given"),
     NO_ROOT_USER("root user does not exist"),
     NO_ROOT_ROLE("root user does not have root role"),

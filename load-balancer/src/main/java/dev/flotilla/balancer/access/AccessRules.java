@@ -15,7 +15,9 @@ import java.util.Set;
 
 /**
  * An immutable snapshot of the users and roles, indexed for fast permission checks. Besides key
- * ranges, a role grants a privilege level for cluster operations.
+ * ranges, a role grants a privilege level for cluster operations: {@code USER} allows none, {@code
+ * OBSERVE} reading the status, {@code OPERATE} actions such as leadership transfers, and {@code
+ * ADMIN} everything.
  */
 public final class AccessRules {
   /** The name of the built-in role with all permissions, and of the superuser. */

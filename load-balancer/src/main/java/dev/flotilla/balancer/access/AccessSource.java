@@ -5,7 +5,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
 /**
- * The store of users and roles, backed by the cluster or by a file. Implementations must be
+ * The store of users and roles, backed by the cluster or by a file. An {@link AccessTable} is their
+ * stored form, and {@link AccessRules} index it for permission checks. Implementations must be
  * thread-safe.
  */
 @FunctionalInterface

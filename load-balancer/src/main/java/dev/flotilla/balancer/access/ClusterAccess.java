@@ -24,6 +24,8 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
   private static final int MAX_ATTEMPTS = 16;
 
   private final MetaStore meta;
+
+  /** The watch on the key, which delivers each new state as a {@link MetaCopy}. */
   private final MetaFollower follower;
 
   // The rules and their revision are written only while synchronized on this object.

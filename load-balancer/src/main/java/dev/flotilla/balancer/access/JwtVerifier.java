@@ -165,6 +165,7 @@ public final class JwtVerifier {
     require(!roles.isEmpty(), "expected a role in the claim " + options.rolesClaim());
     // Check the signature last, so that a token from another issuer does not trigger a key refresh.
     JWK key = signingKey(jwt);
+    // The empty argument is the hash of a stored token or password, which a JWT does not have.
     return new Principal(
         USER_PREFIX + subject,
         roles,

@@ -4,7 +4,10 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
-/** A caller's privilege level, key permissions and rate limit. Instances are immutable. */
+/**
+ * A caller's privilege level for cluster operations, key permissions and rate limit. The levels are
+ * cumulative, from {@code ANYONE}, which needs no login, to {@code ADMIN}. Instances are immutable.
+ */
 public final class Permissions {
   /** The permissions of an unauthenticated caller. */
   public static final Permissions NONE =

@@ -19,7 +19,10 @@ public final class Caller {
   private final @Nullable Principal principal;
   private volatile Resolved resolved = new Resolved(AccessRules.OPEN, Permissions.NONE);
 
-  /** The caller's permissions, cached for one version of the rules. */
+  /**
+   * The caller's permissions, cached for one version of the rules. The initial entry is a
+   * placeholder for {@link AccessRules#OPEN}, the rules while authentication is disabled.
+   */
   private record Resolved(AccessRules rules, Permissions permissions) {}
 
   Caller(Usage usage, String address, @Nullable Principal principal) {

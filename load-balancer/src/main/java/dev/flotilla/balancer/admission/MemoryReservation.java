@@ -9,6 +9,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class MemoryReservation {
   private final MemoryBudget budget;
+
+  /** The account of the user or anonymous address to which the bytes are charged. */
   private final Usage caller;
 
   // Guarded by this.

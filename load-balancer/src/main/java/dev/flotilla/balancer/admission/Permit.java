@@ -75,14 +75,14 @@ public final class Permit implements AutoCloseable {
   // ---- requests in flight ----
 
   /**
-   * Counts this permit as an in-flight request of the given kind, replacing any previous kind.
+   * Counts this permit as an in-flight request of the given kind, replacing any previous kind. Each
+   * kind has its own limit; an {@code OPERATION} reads or changes data.
    *
    * @return false, without changing anything, if too many such requests are in flight
    */
   public boolean countAs(RequestKind kind) {
     if (kind == RequestKind.OPERATION) {
-      // Batches that read large values are throttled while ordinary requests keep the balancer
-      // busy.
+      // Batches that read large values are throttled while these requests keep the balancer busy.
       admission.bulkThrottle.countRequest();
     }
     if (!admission.requests.tryReserve(caller.usage, kind)) {

@@ -26,6 +26,7 @@ final class RequestBudget {
    * admitted.
    */
   private record Limit(int pool, int max, int callerMax) {
+    /** Returns a limit of which one caller may use only a fixed fraction. */
     static Limit shared(int pool, int max) {
       return new Limit(pool, max, Math.max(1, max / AdmissionLimits.CALLER_SHARE));
     }

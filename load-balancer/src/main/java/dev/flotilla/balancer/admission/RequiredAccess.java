@@ -28,7 +28,9 @@ import java.util.Locale;
  * counter's sum.
  *
  * @param name the operation's name, such as {@code put}, {@code txn} or {@code grant_lease}
- * @param privilege the required privilege
+ * @param privilege the required privilege level. From lowest to highest, {@code USER} is any
+ *     authenticated user, {@code OBSERVE} adds monitoring, {@code OPERATE} maintenance, and {@code
+ *     ADMIN} everything
  * @param uses the keys and ranges that the request reads or writes
  */
 record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> uses) {
@@ -112,6 +114,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
     return new RequiredAccess("sizes", Privilege.USER, uses);
   }
 
+  /** Returns the access that downloading a snapshot of an etcd group requires. */
   static RequiredAccess snapshot() {
     return new RequiredAccess("snapshot", Privilege.OPERATE, read(KeyInterval.ALL));
   }

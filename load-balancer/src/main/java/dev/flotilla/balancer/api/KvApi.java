@@ -34,13 +34,17 @@ final class KvApi {
   private static final String PREFIX = "/v1/kv/";
   private static final String PATH = PREFIX + "{key}";
 
+  /** Executes requests, and converts their failures to HTTP errors. */
   private final KvCalls calls;
 
   KvApi(KvCalls calls) {
     this.calls = calls;
   }
 
-  /** Returns the routes. The third argument of each is the maximum size of the request body. */
+  /**
+   * Returns the routes. The third argument of {@code Route.data}, which creates a route that
+   * accesses keys, is the maximum size of the request body.
+   */
   List<Route> routes() {
     return List.of(
         Route.data("PUT", PATH, calls.admission().limits().maxValueBytes(), this::put),

@@ -9,7 +9,8 @@ import dev.flotilla.client.routing.request.KvService;
 
 /**
  * Serves the cluster layout (the groups, their members' addresses and the slot assignment) to
- * clients, which then connect to the nodes directly.
+ * clients, which then connect to the nodes directly. {@link BalancerSource} is the client side of
+ * this endpoint.
  */
 record LayoutApi(KvService service) {
 

@@ -30,6 +30,8 @@ final class ListApi {
   private static final int MAX_KEYS = 1_000;
 
   private final KvCalls calls;
+
+  /** Lists the keys of all groups in one order. */
   private final MergingScan scanner;
 
   ListApi(KvCalls calls) {
@@ -37,6 +39,7 @@ final class ListApi {
     this.scanner = calls.newScanner();
   }
 
+  /** Returns the route, which accepts no request body. */
   Route route() {
     return Route.data("GET", "/v1/kv", 0, this::list);
   }

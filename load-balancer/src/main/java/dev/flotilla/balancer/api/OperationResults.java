@@ -12,8 +12,8 @@ final class OperationResults {
 
   /**
    * Appends the fields of an operation that was applied, each after a comma. The change revision is
-   * the revision of the last change to the key's value or expiry, whereas the plain revision
-   * ignores changes of the expiry.
+   * the revision of the last change to the key's value or expiry, whereas {@code revision} ignores
+   * changes of the expiry.
    *
    * @param isAdd whether the operation incremented a counter, whose new value is then appended
    */

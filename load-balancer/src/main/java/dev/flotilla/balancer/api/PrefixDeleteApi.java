@@ -43,6 +43,7 @@ final class PrefixDeleteApi {
     this.deletes = new RangeDelete(calls.service(), System::nanoTime, KvCalls::schedule);
   }
 
+  /** Returns the route, which accepts a request body of 0 bytes. */
   Route route() {
     return Route.data("DELETE", "/v1/kv", 0, this::delete);
   }

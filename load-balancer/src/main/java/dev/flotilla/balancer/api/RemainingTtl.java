@@ -75,7 +75,10 @@ final class RemainingTtl {
             });
   }
 
-  /** Returns the TTL that the command specifies, or 0 if there is none. */
+  /**
+   * Returns the TTL that the command specifies, or 0 if there is none. {@code TOUCH} changes only a
+   * key's TTL.
+   */
   static long ttlMillis(Command command) {
     return switch (command.getOpCase()) {
       case ADD -> command.getAdd().getTtlMillis();

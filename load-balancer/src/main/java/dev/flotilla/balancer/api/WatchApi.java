@@ -28,9 +28,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Serves {@code GET /v1/kv:watch}, which streams key changes as server-sent events (WHATWG HTML,
  * section 9.2). Each message is delivered atomically, so a client that resumes from its last event
- * id sees every change exactly once. {@link KeyFeeds} supplies the changes of all groups, and the
- * request's {@link Permit}, from admission control, checks permissions and limits the number of
- * open watches.
+ * id sees every change exactly once. That id is a {@link WatchPosition}: the first unseen log index
+ * of each group. {@link KeyFeeds} supplies the changes of all groups, and the request's {@link
+ * Permit}, from admission control, checks permissions and limits the number of open watches.
  */
 final class WatchApi {
   /** The field that tells a client to wait one second before it reconnects. */

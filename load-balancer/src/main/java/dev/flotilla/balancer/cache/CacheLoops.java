@@ -72,7 +72,7 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
 
   /**
    * Opens node connections for one loop, whose addresses follow the layout (the groups and their
-   * members).
+   * members). The connections are internal: nodes do not count their requests as an application's.
    */
   private NodeConnections connect(Router router, Network network) {
     GrpcConnections connections =

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.LongAdder;
 /**
  * The combined metrics of a balancer's read caches. A roll call is the quorum check by which a
  * cache confirms a group's leader, learns which keys were invalidated, and fetches missing records.
- * A fallback is an ordinary read at the leader, and a stale read is served without waiting for a
+ * A fallback is an uncached read at the leader, and a stale read is served without waiting for a
  * roll call.
  */
 public final class CacheMetrics implements CacheEvents {
@@ -70,6 +70,7 @@ public final class CacheMetrics implements CacheEvents {
     return count;
   }
 
+  /** Counts a roll call that confirmed {@code count} reads. */
   @Override
   public void onLeaderConfirmed(int count) {
     rollCalls.increment();

@@ -17,7 +17,13 @@ import org.jspecify.annotations.Nullable;
 public final class CallHeaders {
   public static final String CLIENT_ID = "X-Client-Id";
   static final String REQUEST_SEQ = "X-Request-Seq";
+
+  /**
+   * The caller has the responses to all sequence numbers below this header's value, and will not
+   * retry them.
+   */
   static final String ACKED_BELOW = "X-Acked-Below";
+
   static final String TIMEOUT = "X-Timeout";
 
   private static final int MAX_CLIENT_ID_CHARS = 256;

@@ -20,6 +20,7 @@ record EtcdCluster(EtcdIdentity identity, HostCluster host) {
       "members are added and removed with the flotilla command";
 
   void addTo(MethodTable methods) {
+    // A local method is answered without querying the store.
     methods.addLocal(ClusterGrpc.getMemberListMethod(), _ -> memberList());
     methods.addFailing(ClusterGrpc.getMemberAddMethod(), _ -> EtcdErrors.unsupported(UNSUPPORTED));
     methods.addFailing(ClusterGrpc.getMemberRemoveMethod(), request -> refusal(request.getID()));

@@ -133,8 +133,9 @@ final class EtcdErrors {
   }
 
   /**
-   * The error for the Lock and Election services, which report failures as UNKNOWN. A call that
-   * requires a leader keeps UNAVAILABLE, so that its client tries another endpoint.
+   * The error for the Lock and Election services, which report failures as UNKNOWN. A call that has
+   * asked to fail instead of waiting for a leader keeps UNAVAILABLE, so that its client tries
+   * another endpoint.
    */
   static StatusRuntimeException ofLock(Throwable error, EtcdCall call) {
     Status status = statusOf(error);

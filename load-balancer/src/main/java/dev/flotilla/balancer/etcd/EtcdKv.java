@@ -35,6 +35,7 @@ import java.util.function.Predicate;
  * reserved for the response.
  *
  * @param feed the shared reader of the group's history, which serves all watches
+ * @param cluster the Flotilla cluster that hosts the group
  * @param reclaimer waits until compacted history has been removed from storage
  */
 record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaimer reclaimer) {

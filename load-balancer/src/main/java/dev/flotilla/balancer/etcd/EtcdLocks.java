@@ -41,6 +41,10 @@ final class EtcdLocks {
     this.store = queues.store;
   }
 
+  /**
+   * Registers the gRPC methods. The handler of an observer-based method sends its responses itself.
+   * So does that of a lock method, which waits for a lock.
+   */
   void addTo(MethodTable methods) {
     methods.addLockMethod(LockGrpc.getLockMethod(), this::lock);
     methods.addUnary(LockGrpc.getUnlockMethod(), withLockErrors(this::unlock));

@@ -16,7 +16,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** etcd's Maintenance service: status, hashes, alarms and defragmentation. */
+/**
+ * etcd's Maintenance service: status, hashes, alarms and defragmentation.
+ *
+ * @param cluster the etcd cluster that clients see. Its members are the balancers, one of which is
+ *     nominally the leader, and its {@code host} is the underlying Flotilla cluster
+ */
 record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaimer space) {
 
   void addTo(MethodTable methods) {

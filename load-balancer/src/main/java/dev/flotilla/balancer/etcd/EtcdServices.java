@@ -47,6 +47,7 @@ public final class EtcdServices implements AutoCloseable {
   /**
    * Creates the services.
    *
+   * @param service executes requests on the Raft group
    * @param clusterId hashed into the numeric cluster id that clients see
    * @param clientUrl the URL of this balancer's etcd port, such as {@code http://10.0.0.1:2379},
    *     which the member list advertises
@@ -71,6 +72,7 @@ public final class EtcdServices implements AutoCloseable {
     this.lockQueues = new LockQueues(openCalls);
     this.host = host;
     EtcdCluster cluster = new EtcdCluster(store.identity(), host);
+    // Lets physical compaction and defragmentation wait until the disk space is freed.
     SpaceReclaimer reclaimer = new SpaceReclaimer(store, host, environment.timer());
     this.maintenance = new EtcdMaintenance(store, cluster, reclaimer);
     this.snapshots = new SnapshotCalls(store, host, clusterId);

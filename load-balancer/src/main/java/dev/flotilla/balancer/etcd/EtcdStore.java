@@ -27,9 +27,9 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   static final int MAX_REQUEST_BYTES = 3 << 19;
 
   /**
-   * The query for a group's revision, size and hash, which is also sent to groups with sharded
-   * keys. Once such a group has moved slots, it rejects queries without {@code followsMoves} as
-   * coming from an outdated client.
+   * The query for a group's revision, size and hash. Defragmentation also sends it to the groups
+   * that own slots and store the other protocols' keys. Once such a group has migrated slots, it
+   * requires {@code followsMoves}, by which a client declares that it can handle slot migrations.
    */
   private static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();

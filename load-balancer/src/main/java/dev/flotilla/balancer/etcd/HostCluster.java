@@ -37,7 +37,10 @@ public interface HostCluster {
    */
   SourceCheckpoint checkpoint() throws SourceException;
 
-  /** Returns the ids of the groups that store the hash-sharded keys of the Redis and HTTP APIs. */
+  /**
+   * Returns the ids of the groups that store the keys of the Redis and HTTP APIs. Unlike etcd's
+   * keys, these are sharded over the groups by slot.
+   */
   List<Integer> shardedGroups();
 
   /** Sends an already serialized request to one of the {@link #shardedGroups}. */

@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves one client's {@code LeaseKeepAlive} stream. Unlike in etcd, a lease is owned by the user
- * who created it. A call's permit holds the client's permissions. Responses are sent in request
- * order. State is confined to the event loop.
+ * who created it. A call's permit holds the client's permissions, which include {@code USER} as
+ * long as its login is valid. Responses are sent in request order. State is confined to the event
+ * loop.
  */
 final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     implements StreamObserver<LeaseKeepAliveRequest> {

@@ -81,6 +81,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
    */
   private void watch(
       KeyInterval interval, boolean hasLeader, long from, MvccAnswer.Read storeState) {
+    // False means that the events need no previous values.
     Watcher next =
         new Watcher(interval, false, from) {
           @Override
@@ -142,6 +143,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
     }
   }
 
+  /** Ends the call if the client has lost its read permission. Called once per second. */
   @Override
   void tick(long nowNanos) {
     if (!call.permit().permissions().mayRead(KeyInterval.ofPrefix(LockKeys.prefix(name)))) {

@@ -30,6 +30,8 @@ final class LockQueues {
   static final long RETRY_NANOS = 1_000_000_000L;
 
   final EtcdStore store;
+
+  /** Tracks the long-lived etcd calls, and provides their event loop. */
   final OpenCalls calls;
 
   /** Assigns sequence numbers, so that a retried write takes effect once. */

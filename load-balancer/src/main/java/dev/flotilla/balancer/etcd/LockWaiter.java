@@ -61,6 +61,8 @@ final class LockWaiter<A> extends OpenCall<A> {
   /**
    * Starts waiting. This constructor must be called from the gRPC service method.
    *
+   * @param name the name of the lock or election
+   * @param value the value to store in the waiter's key
    * @param lease the lease for the lock's key, or 0 to create one
    * @param expiredMessage the error text to use if the lease ends while the call waits
    */

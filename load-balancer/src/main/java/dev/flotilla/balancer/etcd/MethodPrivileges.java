@@ -38,7 +38,7 @@ public final class MethodPrivileges {
           Privilege.ANYONE,
           AuthGrpc.getAuthStatusMethod().getFullMethodName(),
           Privilege.ANYONE,
-          // With these two methods, ordinary users can read only their own account and roles.
+          // With these two methods, users without ADMIN can read only their own account and roles.
           AuthGrpc.getUserGetMethod().getFullMethodName(),
           Privilege.USER,
           AuthGrpc.getRoleGetMethod().getFullMethodName(),

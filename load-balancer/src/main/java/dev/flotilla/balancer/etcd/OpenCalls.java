@@ -16,6 +16,8 @@ import java.util.Set;
  */
 final class OpenCalls {
   private static final long TICK_NANOS = 1_000_000_000L;
+
+  /** The timeout of the read that tests whether the store has a leader. */
   private static final CallOptions LEADER_CHECK = new CallOptions(3 * TICK_NANOS, null);
 
   /**
@@ -31,7 +33,10 @@ final class OpenCalls {
 
   final TaskLoop loop;
   private final Set<OpenCall<?>> calls = new LinkedHashSet<>();
+
+  /** Wraps the periodic check of all calls, and reports its failures. */
   private final PeriodicTask ticks;
+
   private boolean ticking;
   private boolean checkingLeader;
   private int failedChecks;

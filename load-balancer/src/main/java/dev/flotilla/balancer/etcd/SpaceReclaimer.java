@@ -13,7 +13,8 @@ import java.util.function.Predicate;
 /**
  * Implements etcd's physical compaction and defragmentation by waiting until groups have reclaimed
  * their disk space. Only each group's leader is polled; the other replicas do the same work
- * concurrently.
+ * concurrently. The etcd group holds all keys of the etcd API, whereas the sharded groups divide
+ * the other protocols' keys among them by slot.
  */
 record SpaceReclaimer(EtcdStore store, HostCluster cluster, Timer timer) {
   private static final long POLL_NANOS = 50_000_000L;
@@ -40,8 +41,8 @@ record SpaceReclaimer(EtcdStore store, HostCluster cluster, Timer timer) {
   }
 
   /**
-   * Reclaims disk space in the etcd group and in all groups with hash-sharded keys, and completes
-   * when they have finished.
+   * Reclaims disk space in the etcd group and in all sharded groups, and completes when they have
+   * finished.
    */
   CompletableFuture<?> defragment(EtcdCall call) {
     CompletableFuture<?> done =

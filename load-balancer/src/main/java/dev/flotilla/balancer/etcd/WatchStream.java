@@ -245,8 +245,8 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   /**
-   * Reads the current revision. Retries while there is no leader, unless the call requires one. The
-   * stream's other watches continue meanwhile.
+   * Reads the store's state, which includes its current revision. Retries while there is no leader,
+   * unless the call requires one. The stream's other watches continue meanwhile.
    */
   private void withState(Consumer<MvccAnswer.Read> then) {
     loop.whenDone(
@@ -430,7 +430,10 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     }
   }
 
-  /** Cancels watches that lost their permission, and sends requested progress notifications. */
+  /**
+   * Cancels watches that lost their permission, and sends requested progress notifications. Called
+   * once per second.
+   */
   @Override
   void tick(long nowNanos) {
     if (isAnonymous() && ++anonymousTicks > MAX_ANONYMOUS_TICKS) {

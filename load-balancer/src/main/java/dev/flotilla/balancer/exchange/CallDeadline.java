@@ -11,7 +11,10 @@ record CallDeadline(CallOptions options, long startNanos) {
     return new CallDeadline(options, System.nanoTime());
   }
 
-  /** Returns the options for the next step, with the remaining time as the timeout. */
+  /**
+   * Returns the options for the next step, with the remaining time as the timeout. The identity, by
+   * which retries of a write are deduplicated, stays the same.
+   */
   CallOptions remainingOptions() {
     long remainingNanos = options.timeoutNanos() - (System.nanoTime() - startNanos);
     return new CallOptions(Math.max(1, remainingNanos), options.identity(), options.retryPolicy());

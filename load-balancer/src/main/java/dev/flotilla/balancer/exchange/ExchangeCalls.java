@@ -27,6 +27,8 @@ import java.util.function.Function;
  * sends in one HTTP request). Calls on etcd-style ordered keyspaces are delegated to {@link
  * ExchangeKeyspaces}. The request's {@link Permit} from admission control authorizes and runs each
  * operation.
+ *
+ * @param scanner lists keys by merging the sorted keys of all groups
  */
 record ExchangeCalls(
     KvService service, MergingScan scanner, ExchangeKeyspaces keyspaces, ExchangeWatches watches) {
@@ -158,6 +160,7 @@ record ExchangeCalls(
               .execute(write, options)
               .thenApply(answer -> AnswerFormat.encodeWrite(write, answer));
       case KvRequest.Txn txn -> encode(permit.execute(txn, options));
+      // Clients cannot send these internal requests.
       case KvRequest.WriteProbe _,
           KvRequest.Sizes _,
           KvRequest.Count _,

@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A call's {@link Permit} from admission control checks permissions and rate limits, and
  * reserves memory. {@code withPageMemory} reserves enough for one page of results before it runs
  * the call.
+ *
+ * @param kvService used only to look up groups
+ * @param service sends requests to a keyspace's group
  */
 record ExchangeKeyspaces(KvService kvService, MvccService service) {
 

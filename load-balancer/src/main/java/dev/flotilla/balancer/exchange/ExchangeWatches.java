@@ -35,8 +35,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Serves the Java client's watches on sharded keys ({@code POST /v1/exchange}), from the change
- * feeds that all watches of the balancer share.
+ * Serves the Java client's watches ({@code POST /v1/exchange}) on the keys that are spread over the
+ * groups by slot, as opposed to etcd's keys. The events come from the change feeds that all watches
+ * of the balancer share. A watch's position holds the first unseen log index of each group, and a
+ * request's permit holds the caller's permissions.
  */
 record ExchangeWatches(KeyFeeds feeds) {
   private static final String INVALID_RANGE_MESSAGE =

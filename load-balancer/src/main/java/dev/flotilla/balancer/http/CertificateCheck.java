@@ -70,6 +70,7 @@ public final class CertificateCheck {
             case BACKUP, NODE, BALANCER -> null;
           };
       if (roles != null) {
+        // A certificate's principal has no credential (token or password hash).
         return new Principal(identity.name(), roles, ByteString.EMPTY);
       }
     }

@@ -103,7 +103,7 @@ public final class Routes {
 
   /**
    * Percent-decodes the path and strips its parameters, so that {@code /r%65quest;a=b} becomes
-   * {@code /request}.
+   * {@code /request}. A plus sign is not decoded as a space.
    */
   private static String normalize(String path) {
     int end = path.indexOf(';');

@@ -23,8 +23,7 @@ public final class KeyspaceInfo {
   /**
    * Creates an instance.
    *
-   * @param totalKeyCount supplies the last known number of keys in all hash-sharded groups, and
-   *     must not block
+   * @param totalKeyCount supplies the last known number of keys in all slots, and must not block
    * @param legacy whether to report that total as {@code db0}, as release 0.5 does, even if the
    *     groups keep per-database counters
    */

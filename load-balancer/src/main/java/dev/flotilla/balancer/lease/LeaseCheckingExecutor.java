@@ -99,6 +99,7 @@ public record LeaseCheckingExecutor(
   private MvccAnswer refusal(Throwable error) {
     Throwable cause = error instanceof CompletionException ? error.getCause() : error;
     Refusal refusal = cause instanceof Refusal known ? known : readFailure("internal error");
+    // The term is unknown (0), and false means that no write was sent.
     return KvAnswer.Failed.unanswered(
         group, 0, refusal.code, false, String.valueOf(refusal.getMessage()));
   }

@@ -61,6 +61,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private static final int MAX_COMMAND_CHARS = 40;
   private static final int MAX_ERROR_CHARS = 300;
 
+  /** One second's calls, bytes and time across all balancers, by protocol and by group. */
   private record SecondTotals(long atNanos, LoadTable totals) {}
 
   final LoadCounter counter;

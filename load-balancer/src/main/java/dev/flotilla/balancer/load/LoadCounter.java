@@ -138,7 +138,8 @@ final class LoadCounter implements OperationListener {
       counts[protocol.ordinal()].addTo(sums, protocol);
       totals[protocol.ordinal()].add(counts[protocol.ordinal()]);
     }
-    // Rows are keyed by a name and a numeric scope, which for a group is its id.
+    // Rows are keyed by a name and a numeric scope, which for a group is its id. Sums holds one
+    // row's counters, and add() scales the added row by its second argument.
     sums.rows(LoadKind.LOAD_KIND_GROUP)
         .forEach((group, row) ->
             groupTotals.computeIfAbsent(group.scope(), _ -> new Sums()).add(row, 1));

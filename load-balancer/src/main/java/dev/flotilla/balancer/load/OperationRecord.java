@@ -10,7 +10,10 @@ import org.jspecify.annotations.Nullable;
  * OperationListener#onOperationEnd}. It exposes keys but never values.
  */
 public interface OperationRecord {
-  /** The {@link #keyspace} value for keys that are distributed over the groups by hash slot. */
+  /**
+   * The {@link #keyspace} value for keys that are distributed over the groups by hash slot, as all
+   * are except those of the etcd API.
+   */
   int SHARDED = 0;
 
   /**

@@ -41,7 +41,12 @@ final class OperationSamples {
   private static final double MIN_SLOT_SHARE = 0.01;
 
   private static final class Sample {
+    /**
+     * The prefix that the protocol adds to the client's key in storage, such as that of a Redis
+     * database.
+     */
     ByteString prefix = ByteString.EMPTY;
+
     ByteString key = ByteString.EMPTY;
 
     /**
@@ -147,6 +152,7 @@ final class OperationSamples {
     }
   }
 
+  /** Returns whether a key that a script read is among the keys in its arguments. */
   private static boolean declares(OperationRecord operation, ByteString storedKey) {
     if (!storedKey.startsWith(operation.keyPrefix())) {
       return false;
@@ -274,7 +280,8 @@ final class OperationSamples {
   }
 
   /**
-   * Adds a weighted sample to the sums.
+   * Adds a weighted sample to the sums. A rejected call is the client's error, and a failed call is
+   * the cluster's.
    *
    * @param share the weight for the operation's bytes and time, which are divided equally among its
    *     keys

@@ -92,7 +92,7 @@ final class ProtocolCounts {
 
   /**
    * Adds the latencies, and a row for the protocol and for each command, to a load report. The
-   * counts are exact, so they are scaled by 1.
+   * counts are not sampled, so they are added with a weight of 1.
    */
   void addTo(LoadTable table, CallerProtocol protocol) {
     commands.forEach((command, counts) -> {
@@ -108,6 +108,10 @@ final class ProtocolCounts {
     }
   }
 
+  /**
+   * Totals a command's counters. A rejected call is the client's error, and a failed call is the
+   * cluster's.
+   */
   private static Sums sumsOf(Counts counts) {
     Sums sums = new Sums();
     for (OperationOutcome outcome : OperationOutcome.values()) {

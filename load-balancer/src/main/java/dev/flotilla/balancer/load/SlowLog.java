@@ -119,8 +119,8 @@ final class SlowLog implements OperationListener {
             .setCommand(operation.command().replace('|', ' '))
             .setScript(Objects.requireNonNullElse(operation.script(), ""))
             .setArguments(operation.argumentCount())
-            // The id of the Raft group for keys of the etcd API, or a constant for hash-sharded
-            // keys.
+            // Keys of the etcd API are all in one Raft group, whose id this is. Other keys are
+            // spread over the groups, and get a constant.
             .setKeyspace(operation.keyspace())
             .setKeyCount(operation.keyCount())
             .setConnection(operation.connection())

@@ -92,7 +92,8 @@ public final class SlowLogSettings implements AutoCloseable {
 
   /**
    * Changes the settings. The future fails with a {@link MetaException} if they cannot be stored,
-   * or with a {@link RefusedChange} below the feature level of release 0.5.
+   * or with a {@link RefusedChange} until the cluster has the feature level of release 0.5, which
+   * introduced the shared settings.
    */
   public CompletableFuture<SlowSettings> change(Consumer<SlowSettings.Builder> change) {
     if (meta == null) {

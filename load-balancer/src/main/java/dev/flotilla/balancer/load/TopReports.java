@@ -36,9 +36,12 @@ final class TopReports {
   /**
    * Creates a builder for one report.
    *
-   * @param table the load, as rates per second. Each row has a name and a numeric scope: for a
-   *     group, its id; for a key, its Raft group's id if it belongs to the etcd API, or else a
-   *     constant; for a caller, 1 if anonymous
+   * @param table the load, as rates per second. A {@link Subject}, which is a name and a numeric
+   *     scope, identifies each row. A group's scope is its id. A key's scope is the id of its group
+   *     for a key of the etcd API, and a constant for other keys. A caller's scope is 0 for a user,
+   *     or 1 for an anonymous address
+   * @param names formats key names, and redacts them for the reader
+   * @param rows the maximum number of rows in each ranking
    */
   TopReports(LoadTable table, KeyNames names, int rows) {
     this.table = table;

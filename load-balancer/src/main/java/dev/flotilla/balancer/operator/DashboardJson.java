@@ -27,8 +27,11 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Serializes the cluster's status for the dashboard, including the findings (diagnosed problems).
  * The JSON has no line breaks, as server-sent events require. The field "ringEpoch" is the version
- * of the slot assignment, "chaos" is whether fault injection is enabled, and "lostShare" is the
- * fraction of keys whose group accepts no writes.
+ * of the slot assignment, "chaos" is whether fault injection is enabled, "insecure" is whether
+ * remote connections are accepted without TLS, and "lostShare" is the fraction of keys whose group
+ * accepts no writes.
+ *
+ * @param operator the services and settings of the administrative endpoints
  */
 record DashboardJson(KvService service, OperatorServices operator) {
 

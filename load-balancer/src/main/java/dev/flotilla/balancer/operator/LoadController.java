@@ -28,7 +28,9 @@ import org.springframework.web.bind.annotation.RestController;
 
 /**
  * Serves the report of the busiest keys, commands and users ({@code /api/top}), and the slow log
- * with its settings ({@code /api/slow}).
+ * with its settings ({@code /api/slow}). A request's permit, from admission control, holds the
+ * caller's permissions. {@link Changes} has the checks and error handling for requests that change
+ * the cluster.
  */
 @RestController
 public final class LoadController {

@@ -62,6 +62,7 @@ public final class LogInController {
 
   @PostMapping
   ResponseEntity<Void> logIn(WebRequest request) {
+    // Prevents cross-site request forgery, because HTML forms cannot send the JSON content type.
     Changes.requireJson(request);
     String token =
         JsonBody.strings(request.body(), Set.of("token"), Set.of())

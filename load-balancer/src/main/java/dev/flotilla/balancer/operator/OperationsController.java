@@ -38,8 +38,16 @@ public final class OperationsController {
   private static final int TRANSFER_TIMEOUT_MILLIS = 3_000;
 
   private final KvService service;
+
+  /** The helpers of the HTTP routes, used here to look up the name of a group's leader. */
   private final KvCalls calls;
+
   private final AdmissionControl admission;
+
+  /**
+   * The services for administrative endpoints: {@code monitor} fetches the nodes' status, {@code
+   * admin} calls their administrative RPCs, and {@code watch} feeds the dashboard.
+   */
   private final OperatorServices operator;
 
   OperationsController(

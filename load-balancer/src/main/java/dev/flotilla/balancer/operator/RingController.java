@@ -30,7 +30,10 @@ public final class RingController {
     this.calls = calls;
   }
 
-  /** Returns the owner of each slot, run-length encoded as {@code [length, group]} pairs. */
+  /**
+   * Returns the owner of each slot, run-length encoded as {@code [length, group]} pairs. The epoch
+   * is the version of the assignment. Only {@code KV} groups can own slots.
+   */
   @GetMapping("/api/ring")
   ObjectNode ring() {
     SlotTable slots = service.slots();

@@ -80,6 +80,7 @@ public final class StatusController {
     // exceeding a limit.
     var refusals = operator.load().limitRefusals(request.permit().permissions());
     json.set("findings", DashboardJson.findings(cluster.withRefusals(refusals).diagnosis()));
+    // KV groups store keys by slot, unlike the groups for metadata and etcd's API.
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {
       // Repeat the group's leader, size and members at the top level.

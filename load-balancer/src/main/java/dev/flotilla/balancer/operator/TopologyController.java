@@ -45,6 +45,8 @@ public final class TopologyController {
   private static final Set<String> OPTIONS = Set.of("dry-run", "force");
 
   private final AdmissionControl admission;
+
+  /** The services behind the administrative endpoints. */
   private final OperatorServices operator;
 
   TopologyController(AdmissionControl admission, OperatorServices operator) {
@@ -62,6 +64,8 @@ public final class TopologyController {
   ChangeResult addGroup(WebRequest request) {
     Changes.requireJson(request);
     JsonFields fields = new JsonFields(request.body(), Set.of("name", "kind", "weight", "nodes"));
+    // A "kv" group, unlike an etcd-style one, owns a share of the slots according to its weight.
+    // Weight 0 selects the default.
     NewGroup group =
         new NewGroup(
             fields.require("name").text("name", ""),

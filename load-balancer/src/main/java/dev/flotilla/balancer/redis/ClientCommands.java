@@ -40,6 +40,7 @@ final class ClientCommands {
   private static final CommandFlag[] DEFAULT_FLAGS = {NOSCRIPT, LOADING, STALE};
   private static final CommandFlag[] ADMIN_FLAGS = {ADMIN, NOSCRIPT, LOADING, STALE};
 
+  /** All Redis connections of the balancer, which is their {@code host()}. */
   private final RedisClients clients;
 
   ClientCommands(RedisClients clients) {
@@ -182,8 +183,8 @@ final class ClientCommands {
 
   private Reply setNoTouch(RedisClient client, List<ByteString> args) {
     boolean on = isOn(args.get(2));
-    // A storage quota on a key prefix may evict keys by use, and no read can be exempted from
-    // counting.
+    // A storage quota may evict the least recently used Redis keys, and every read then counts as a
+    // use.
     if (on && clients.host().quotas().evictsAnyUnder(RedisKeys.ROOT)) {
       throw new CommandError("ERR a quota evicts keys here, and counts every read as a use");
     }

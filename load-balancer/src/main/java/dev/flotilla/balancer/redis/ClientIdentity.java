@@ -101,7 +101,12 @@ final class ClientIdentity {
 
   private final boolean allowsAnonymous;
   private boolean lacksCertificate;
+
+  /**
+   * The identity that the certificate proves, as {@link #token} is the one that the token proves.
+   */
   private volatile @Nullable Principal certificate;
+
   private volatile @Nullable Principal token;
 
   ClientIdentity(
@@ -185,6 +190,7 @@ final class ClientIdentity {
     return hasPrivilege(Privilege.OBSERVE) ? _ -> true : keyPermissions()::mayRead;
   }
 
+  /** Returns a command's name in the audit log. The given name has "|" before a subcommand. */
   static String auditName(String command) {
     return "redis " + command.replace('|', ' ');
   }

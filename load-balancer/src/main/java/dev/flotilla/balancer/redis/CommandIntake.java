@@ -20,7 +20,9 @@ import org.jspecify.annotations.Nullable;
  * in order), with backpressure. A command waits until admission control has reserved memory and
  * capacity for it, and is rejected if the wait times out. To avoid deadlock, a partly received
  * command may instead continue on a loan (one of a few permits to use memory without a
- * reservation). A {@link PortCommand} is a command's entry in the Redis port's command table.
+ * reservation). A {@link PortCommand} is a command's entry in the Redis port's command table. Its
+ * {@code sessionHandling} identifies the commands that the session treats specially, such as EXEC
+ * and SUBSCRIBE.
  */
 final class CommandIntake {
   private static final Reply RULES_NOT_LOADED =

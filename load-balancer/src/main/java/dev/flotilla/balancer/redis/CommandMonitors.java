@@ -51,6 +51,7 @@ final class CommandMonitors {
     this.clock = clock;
   }
 
+  /** Registers MONITOR among the commands that the connection itself executes. */
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER);
     local.add(
@@ -72,6 +73,7 @@ final class CommandMonitors {
   }
 
   private synchronized Reply begin(RedisClient client) {
+    // The permit identifies the caller, and gives access to its permissions and the audit log.
     Permit permit = client.identity.permit();
     if (!mayMonitor(client)) {
       permit.audit().logDenial(permit.caller(), "redis monitor", List.of());

@@ -39,6 +39,8 @@ final class CommandReader {
 
   private long bufferedBytes;
   private long receivedBytes;
+
+  /** False after {@link #clear}, when the rest of a partly received command will never arrive. */
   private boolean expectsMore = true;
 
   /** The decoded item that has not been consumed yet, or null. */

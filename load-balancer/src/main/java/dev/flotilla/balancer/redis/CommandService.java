@@ -27,6 +27,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Owns a Redis port's command table and the engine that executes data commands. This class also
  * admits each command, and runs the local commands, which concern only a connection or this server.
+ * A {@link PortCommand} adds the port's attributes and call statistics to a command's definition,
+ * and the {@link RedisHost} provides the balancer's services.
  */
 final class CommandService {
   private static final Logger log = LoggerFactory.getLogger(CommandService.class);
@@ -69,8 +71,8 @@ final class CommandService {
                 clients::redisRelease),
             // The cluster's value size limit, or the lowest possible one until it is known.
             host.admission()::conservativeMaxValueBytes,
-            // The limits for large jobs: commands, scripts and MULTIs that exceed the size limits
-            // of an ordinary transaction.
+            // The limits for large jobs: commands, scripts and MULTIs that are too big for an
+            // optimistic transaction, and lock their keys instead.
             clients.memoryLimits().largeJobs.withRemainingQuota(host.quotas()::remainingBytes),
             clients.metrics());
     clients.loops().forEach(loop -> sessionContexts.put(loop, engine.attach(loop, loop.cache)));

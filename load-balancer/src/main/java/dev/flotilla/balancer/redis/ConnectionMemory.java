@@ -21,7 +21,10 @@ final class ConnectionMemory {
   long queuedBytes;
 
   private final RedisClient client;
+
+  /** The connection's reservation with admission control. */
   private final ConnectionQuota quota;
+
   private final OverflowMemory overflow;
   private final CommandReader reader;
   private final MemoryLoans.Loan smallInputLoan;
@@ -223,6 +226,7 @@ final class ConnectionMemory {
     }
   }
 
+  /** Returns whether the client has enabled CLIENT NO-EVICT. */
   boolean isNoEvict() {
     return client.noEvict;
   }

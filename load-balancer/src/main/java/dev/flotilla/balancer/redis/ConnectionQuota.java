@@ -74,8 +74,8 @@ final class ConnectionQuota {
   }
 
   /**
-   * Counts the connection as an in-flight request of this kind, or returns false if there are too
-   * many.
+   * Counts the connection as an in-flight request of this kind, such as a data operation or a long
+   * wait. Returns false if that kind's limit is reached.
    */
   boolean countAs(RequestKind kind) {
     if (countedKind != kind && permit.countAs(kind)) {

@@ -5,7 +5,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A small pool of loans. A loan is a permit for one Redis connection to use memory without a
- * reservation from admission control. Thread-safe.
+ * reservation from admission control. Without loans, partly received commands could deadlock by
+ * waiting for each other's memory. Thread-safe.
  */
 final class MemoryLoans {
   private final Semaphore free;

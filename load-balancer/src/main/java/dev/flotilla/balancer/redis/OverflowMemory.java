@@ -52,8 +52,8 @@ final class OverflowMemory {
   final MemoryLoans readRetry = new MemoryLoans(1);
 
   /**
-   * The limits for large jobs (commands, scripts or MULTIs that exceed the size limits of an
-   * ordinary transaction).
+   * The limits for large jobs: commands, scripts or MULTIs that exceed the default size limits, and
+   * are rerun with higher ones.
    */
   final LargeJobOptions largeJobs;
 

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
 final class PortCommand {
   final CommandSpec spec;
 
-  /** The handler of a command that the connection runs itself, or null for a data command. */
+  /**
+   * The handler of a command that the connection's own code answers, or null for other commands,
+   * such as those that access keys.
+   */
   final LocalCommands.@Nullable AsyncHandler localHandler;
 
   /**
@@ -35,8 +38,13 @@ final class PortCommand {
 
   final CommandLatencies latencies = new CommandLatencies();
   final LongAdder calls = new LongAdder();
+
+  /** The number of calls that ran and returned an error. */
   final LongAdder failedCalls = new LongAdder();
+
+  /** The number of calls that were refused without running, or got a transient error. */
   final LongAdder rejectedCalls = new LongAdder();
+
   final LongAdder totalNanos = new LongAdder();
 
   PortCommand(CommandSpec spec, LocalCommands.@Nullable AsyncHandler localHandler) {

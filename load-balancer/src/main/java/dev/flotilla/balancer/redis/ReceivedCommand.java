@@ -300,6 +300,10 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
     return latencyNanos;
   }
 
+  /**
+   * Returns the latency by phase. Without measured phases, the whole latency counts as queueing or
+   * as reading data.
+   */
   @Override
   public TimeSpent timeSpent() {
     JobResult result = result();

@@ -28,7 +28,9 @@ final class RedisClient {
   /** The command queue, and the state of MULTI, subscriptions and CLIENT TRACKING. */
   final RedisSession session;
 
+  /** The port to which the client connected: the main one, that for stale reads, or Sentinel's. */
   final PortKind port;
+
   final long connectedNanos;
 
   /** Supplies the Redis version that is reported to the client. */
@@ -45,7 +47,10 @@ final class RedisClient {
   volatile boolean noEvict;
 
   RespVersion version = RespVersion.RESP2;
+
+  /** The CLIENT NO-TOUCH flag. */
   boolean noTouch;
+
   boolean quitsAfterReply;
   long lastActiveNanos;
   @Nullable CommandSpec lastCommand;

@@ -168,6 +168,7 @@ final class RedisClients {
   }
 
   private boolean tryRegister(String address, int anonymous) {
+    // One address may use only a fraction of the connections, unless it is a configured proxy.
     int maxPerAddress = Math.max(1, maxConnections() / AdmissionLimits.CALLER_SHARE);
     synchronized (countByAddress) {
       boolean exceedsAddressLimit =

@@ -19,7 +19,10 @@ final class RedisCommandRecorder {
 
   private final OperationRecorder recorder;
   private final RedisMetrics metrics;
+
+  /** The keys of the commands queued since MULTI, each with the prefix of its Redis database. */
   private final List<ByteString> multiKeys = new ArrayList<>();
+
   private long lastReplyNanos;
 
   /**

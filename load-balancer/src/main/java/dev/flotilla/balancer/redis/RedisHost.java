@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
  * @param environment the clock, timer and randomness
  * @param load the workload statistics and the slow log
  * @param version Flotilla's version
- * @param keyCount supplies the last known number of keys in the cluster, excluding etcd's, and must
- *     not block
+ * @param keyCount supplies the last known number of keys in the cluster, excluding the separate
+ *     keys of the etcd API, and must not block
  * @param quotas the storage quotas on key prefixes, and their usage
  * @param membership the registry of balancers, or null if the cluster has no metadata group
  */

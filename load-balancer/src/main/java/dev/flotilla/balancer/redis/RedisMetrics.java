@@ -42,8 +42,9 @@ final class RedisMetrics implements EngineEvents {
   private static final int MAX_CODE_LENGTH = 32;
 
   /**
-   * Why the port has closed a connection. {@code MISSED_MESSAGES} means that a subscriber may have
-   * missed a published message.
+   * Why the port has closed a connection. {@code TOO_MANY} refers to the limit on connections,
+   * {@code SLOW} to a client that sends or reads too slowly, and {@code MISSED_MESSAGES} to a
+   * subscriber that may have missed a published message.
    */
   enum DropReason {
     TOO_MANY,
@@ -95,7 +96,10 @@ final class RedisMetrics implements EngineEvents {
   private final Timer succeededLargeTransactions;
   private final Timer failedLargeTransactions;
 
+  /** Keeps the statistics of the storage quotas. */
   private final QuotaWatch quotas;
+
+  /** Collects workload statistics for the cluster-wide reports. */
   private final ClusterLoad load;
 
   RedisMetrics(MeterRegistry registry, QuotaWatch quotas, ClusterLoad load) {

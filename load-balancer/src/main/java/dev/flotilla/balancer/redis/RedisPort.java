@@ -68,7 +68,10 @@ public final class RedisPort implements AutoCloseable {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(1);
 
   private final RedisOptions options;
+
+  /** The balancer's services on which this server depends. */
   private final RedisHost host;
+
   private final EventLoop loop;
   private final RedisClients clients;
   private final @Nullable SslContext tls;
@@ -79,7 +82,7 @@ public final class RedisPort implements AutoCloseable {
 
   private final ScheduledFuture<?> checkSchedule;
 
-  /** The command service, or null until it has been loaded. */
+  /** The command engine, which executes Redis commands, or null until it has been loaded. */
   private volatile @Nullable CommandService service;
 
   /**

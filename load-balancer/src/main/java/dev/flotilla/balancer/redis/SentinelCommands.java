@@ -42,7 +42,10 @@ final class SentinelCommands {
       List.of("MONITOR", "REMOVE", "SET", "RESET", "CONFIG", "FLUSHCONFIG");
 
   private final RedisClients clients;
+
+  /** The cluster's registry of balancers, which also records the holder of each master name. */
   private final BalancerMembership membership;
+
   private final SentinelReplies replies;
 
   /**

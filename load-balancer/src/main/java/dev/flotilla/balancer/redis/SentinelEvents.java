@@ -17,8 +17,8 @@ import java.util.function.Function;
 /**
  * Publishes Redis Sentinel events when a master name fails over to another balancer or a balancer
  * joins. This class also implements SUBSCRIBE and UNSUBSCRIBE for the Sentinel port. Every balancer
- * acts as a Sentinel, and each master name points to one balancer's main Redis port. The roster is
- * the list of registered balancers.
+ * acts as a Sentinel, and each master name points to one balancer's main Redis port (the one for
+ * linearizable data commands). The roster is the list of registered balancers.
  */
 final class SentinelEvents {
   private final RedisClients clients;

@@ -72,7 +72,10 @@ final class ServerInfo {
   private final RedisClients clients;
   private final Supplier<RedisEngine> engine;
   private final RedisMetrics metrics;
+
+  /** All Redis commands, each with its call statistics. */
   private final Collection<PortCommand> commands;
+
   private final int port;
   private final String runId;
   private final MemoryInfo memory;
@@ -124,6 +127,9 @@ final class ServerInfo {
             : host.membership().self().getRunId();
   }
 
+  /**
+   * Registers the commands as local ones, which the connection runs itself instead of the engine.
+   */
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER);
     local.addAsync(

@@ -108,8 +108,9 @@ final class ServerSettings {
         LOADING,
         STALE,
         CommandFlag.FAST);
-    // LASTSAVE and WAIT are registered as ordinary data commands, so that scripts can call them.
-    // RUNS_LOCALLY marks a command that the balancer answers without contacting the cluster.
+    // LASTSAVE and WAIT are registered as data commands rather than local ones, so that scripts can
+    // call them. RUNS_LOCALLY marks a command that the balancer answers without contacting the
+    // cluster.
     local
         .table()
         .add(
@@ -277,7 +278,8 @@ final class ServerSettings {
    */
   private Reply guaranteedFollowers() {
     return Reply.integer(
-        // The router, which sends requests to the groups' leaders, knows their members.
+        // The router, which sends requests to the groups' leaders, knows their members. Only KV
+        // groups, which own the slots, store Redis keys.
         host.router().groups().stream()
             .filter(group -> group.kind() == GroupKind.KV)
             .mapToLong(

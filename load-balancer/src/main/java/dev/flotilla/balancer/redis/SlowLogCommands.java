@@ -54,6 +54,10 @@ final class SlowLogCommands {
     this.load = load;
   }
 
+  /**
+   * Registers the subcommands as local ones, which the connection runs itself instead of passing
+   * them to the engine for data commands.
+   */
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER).container("SLOWLOG", "Shows slow commands.");
     local.addAsync(

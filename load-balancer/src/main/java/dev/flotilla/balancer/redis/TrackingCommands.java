@@ -138,6 +138,7 @@ final class TrackingCommands {
     }
   }
 
+  /** All Redis connections of the balancer, which is their {@code host()}. */
   private final RedisClients clients;
 
   TrackingCommands(RedisClients clients) {

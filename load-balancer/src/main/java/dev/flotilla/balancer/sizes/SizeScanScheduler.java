@@ -39,6 +39,10 @@ final class SizeScanScheduler {
   private final LongSupplier nanoTime;
   private final RouterEnvironment.Timer timer;
   private final IntSupplier minTimePercent;
+
+  /**
+   * The duty cycle of the scans, whose share of the time falls as the clients' request rate grows.
+   */
   private final BackgroundBudget budget;
 
   /**

@@ -19,6 +19,10 @@ record SizesDocument(ByteString prefix, int limit, boolean restricted) {
   /** The maximum total size of the listed sub-prefixes. The list is truncated at this size. */
   private static final int MAX_NAMES_BYTES = 512 << 10;
 
+  /**
+   * Returns the final result. The accumulator uses lossy counting, so a sub-prefix's size may be
+   * too low by up to {@code maxErrorBytes}.
+   */
   ObjectNode toJson(SizeAccumulator accumulator) {
     ObjectNode json = putTotals(putName(JsonBody.object(), "prefix", prefix), accumulator.total());
     json.put("restricted", restricted);

@@ -24,6 +24,7 @@ public final class BalancerTraces {
    * Starts tracing if it is configured. Invalid settings are logged, and the balancer then runs
    * without tracing.
    *
+   * @param recorder reports the balancer's finished operations, from which spans are created
    * @param groupNames maps a group's id to its name
    * @return an action that flushes the remaining spans and stops tracing
    */

@@ -57,6 +57,8 @@ public final class ClusterWatch implements AutoCloseable {
   private final LongSupplier wallMillis;
   private final Supplier<Traffic> traffic;
   private final Consumer<ClusterEvent> audit;
+
+  /** The recent cluster events, numbered so that a watcher can resume after the last one it saw. */
   private final Feed eventFeed = new Feed();
 
   /**
@@ -113,8 +115,8 @@ public final class ClusterWatch implements AutoCloseable {
    *
    * @param diagnosis the health problems found in the status
    * @param placement the plan for placing replicas and leaders, or null if there are no watchers,
-   *     the metadata has not been read yet, or the feature level (the cluster-wide version) is
-   *     below that of release 0.3
+   *     the metadata has not been read yet, or the feature level (the cluster-wide version)
+   *     predates release 0.3, which introduced automatic placement
    * @param restartingNode the id of the node that a rolling restart is restarting, or 0 if there is
    *     none
    */

@@ -6,7 +6,10 @@ import java.util.Deque;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** Status samples of the last 30 minutes, in steps of {@value #STEP_MILLIS} ms. Not thread-safe. */
+/**
+ * The dashboard's history of request rates, latencies and unavailable groups over the last 30
+ * minutes, sampled in steps of {@value #STEP_MILLIS} ms. Not thread-safe.
+ */
 final class StatusHistory {
   static final long STEP_MILLIS = 5_000;
   static final int MAX_SAMPLES = 360;

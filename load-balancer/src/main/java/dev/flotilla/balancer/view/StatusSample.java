@@ -8,7 +8,7 @@ import java.util.List;
 /**
  * One sample of the dashboard's status history.
  *
- * @param traffic the traffic since the previous sample
+ * @param traffic the request rates and latencies since the previous sample
  * @param unavailable the names of the groups that could not accept writes
  * @param degraded the names of the groups that accepted writes but had warnings
  */

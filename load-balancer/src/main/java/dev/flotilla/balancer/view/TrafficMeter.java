@@ -36,6 +36,11 @@ public final class TrafficMeter implements Supplier<Traffic> {
   // Guarded by this.
   private final Map<Meter.Id, Double> previousCounts = new HashMap<>();
   private final Set<Meter.Id> seenCounters = new HashSet<>();
+
+  /**
+   * The operations that count as reads. Those named {@code mvcc_} are etcd-style queries and
+   * watches.
+   */
   private static final Set<String> READS = Set.of("get", "scan", "mvcc_query", "mvcc_watch");
 
   private NavigableMap<Double, Double> previousBuckets = new TreeMap<>();

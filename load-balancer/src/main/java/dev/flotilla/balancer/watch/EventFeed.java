@@ -80,8 +80,8 @@ public final class EventFeed {
   private boolean reading;
 
   /**
-   * The read position (next revision and Raft log index), which is a placeholder until a watcher is
-   * added.
+   * The read position: the next revision, the highest Raft log index seen, and whether all events
+   * up to that index have been read. The value is a placeholder until a watcher is added.
    */
   private Cursor cursor = new Cursor(0, 0, false);
 

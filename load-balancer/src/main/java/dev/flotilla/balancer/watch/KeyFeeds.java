@@ -20,9 +20,9 @@ import java.util.Optional;
 import java.util.concurrent.Executor;
 
 /**
- * Serves watches on sharded keys (those distributed over groups by slot) from one change feed per
- * group, which all watches of the balancer share. A group's history of key changes is read only
- * while it has watchers.
+ * Serves watches on the keys that are distributed over groups by slot, as opposed to etcd's keys.
+ * Each group has one change feed, which all watches of the balancer share. A group's history of key
+ * changes is read only while it has watchers.
  */
 public final class KeyFeeds implements AutoCloseable {
   private final MvccService service;
@@ -55,7 +55,10 @@ public final class KeyFeeds implements AutoCloseable {
     return service;
   }
 
-  /** Creates a watch on the shared feeds. See {@link KeyWatches#watch}. */
+  /**
+   * Creates a watch on the shared feeds. A position holds the first unseen log index of each group.
+   * See {@link KeyWatches#watch}.
+   */
   public KeyWatch watch(
       KeyInterval range, Optional<WatchPosition> from, KeyWatch.Listener listener) {
     return watches.watch(range, from, listener);

@@ -20,6 +20,10 @@ import org.springframework.web.util.pattern.PathPatternParser;
  * The required privilege and body size limit of each HTTP endpoint that Spring serves. A path or
  * method that is not listed never reaches a handler. Paths are matched with the same patterns as in
  * Spring's routing, so the two cannot interpret a path differently.
+ *
+ * <p>Each privilege includes the ones before it: {@code USER} is any authenticated user, {@code
+ * OBSERVE} reads status and metrics, {@code OPERATE} changes the cluster, and {@code ADMIN} manages
+ * users and limits.
  */
 final class AccessTable {
   private static final int SMALL_BODY = 4 << 10;

@@ -38,6 +38,7 @@ import tools.jackson.databind.json.JsonMapper;
 @SpringBootConfiguration(proxyBeanMethods = false)
 @EnableWebFlux
 @Import({
+  // Presents the balancer's own HTTP server to Spring Boot as its embedded server.
   ConnectionServer.class,
   AdmissionFilter.class,
   ProblemHandler.class,
@@ -50,6 +51,7 @@ import tools.jackson.databind.json.JsonMapper;
   KeyspaceController.class,
   LoadController.class,
   LogInController.class,
+  // The health check, leadership transfer and fault injection.
   OperationsController.class,
   // The assignment of slots to groups.
   RingController.class,
@@ -68,11 +70,13 @@ class BalancerApplication implements WebFluxConfigurer {
     return WebHttpHandlerBuilder.applicationContext(context).build();
   }
 
+  /** Exposes the routes that have no controller: those for keys, and the health probes. */
   @Bean
   RouterFunction<ServerResponse> routerFunction(MountedRoutes routes) {
     return routes.routerFunction();
   }
 
+  /** Returns the table of each endpoint's required privilege and body size limit. */
   @Bean
   AccessTable accessTable(MountedRoutes routes) {
     return new AccessTable(routes.all());

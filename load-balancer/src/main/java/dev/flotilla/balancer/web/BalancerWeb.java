@@ -37,7 +37,10 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
 
   private final WebServices services;
   private final Executor blockingExecutor;
+
+  /** Executes the routes' key-value operations, subject to admission control. */
   private final KvCalls calls;
+
   private final Routes routes;
   private final Routes directRoutes;
   private final List<Route> springRoutes;
@@ -53,6 +56,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     this.services = services;
     this.blockingExecutor = blockingExecutor;
     this.calls = new KvCalls(services.service(), services.admission());
+    // The services behind the administrative endpoints.
     OperatorServices operatorServices = services.operator();
     KeyFeeds changeFeeds = services.feeds();
     List<Route> all = new ArrayList<>(BalancerApi.routes(calls, changeFeeds));
@@ -88,7 +92,10 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     return DIRECT_PATHS.contains(route.path());
   }
 
-  /** The routes that a connection can answer without Spring. */
+  /**
+   * Returns the routes that a connection can serve without Spring. Once Spring runs, it takes over
+   * all but the {@link #DIRECT_PATHS}.
+   */
   public Routes routes() {
     return routes;
   }

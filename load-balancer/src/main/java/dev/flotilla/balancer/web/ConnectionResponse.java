@@ -85,6 +85,7 @@ final class ConnectionResponse extends AbstractServerHttpResponse {
         .then(Mono.defer(() -> response.isDone() ? Mono.empty() : send(withoutBody())));
   }
 
+  /** Returns a response that keeps any content type and length but has no body, as for HEAD. */
   private WebResponse withoutBody() {
     long length = getHeaders().getContentLength();
     return length > 0 ? head().sizeOnly(contentType(), (int) length) : head();

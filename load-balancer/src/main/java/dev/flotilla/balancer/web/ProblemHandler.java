@@ -22,6 +22,7 @@ final class ProblemHandler implements WebExceptionHandler {
 
   @Override
   public Mono<Void> handle(ServerWebExchange exchange, Throwable failure) {
+    // The response goes through the balancer's own HTTP server, on which Spring runs.
     return ConnectionResponse.of(exchange).send(WebResponse.problem(problem(failure)));
   }
 
@@ -31,6 +32,7 @@ final class ProblemHandler implements WebExceptionHandler {
       case NoResourceFoundException _ -> DashboardResources.noSuchFile();
       default -> {
         log.error("a request failed unexpectedly", failure);
+        // With NONE, the response headers name no Raft group, term or revision.
         yield HttpProblem.internal(ResponseMeta.NONE, "an unexpected error happened");
       }
     };

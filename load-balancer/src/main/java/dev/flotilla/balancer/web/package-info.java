@@ -1,5 +1,6 @@
 /**
- * A Spring Boot application on WebFlux that serves the balancer's HTTP API and dashboard.
+ * A Spring Boot application on WebFlux that serves the balancer's HTTP API and dashboard. Data
+ * routes read and write keys, and probes are health checks.
  *
  * <pre>
  * HttpConnection ─► BalancerWeb ─► AdmissionFilter ─► controllers of the package operator

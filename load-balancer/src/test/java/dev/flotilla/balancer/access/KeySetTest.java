@@ -24,7 +24,7 @@ final class KeySetTest {
     assertThat(KeySet.NONE.containsAll(interval("a", "b"))).isFalse();
   }
 
-  /** Against the plain definition, over keys of one letter. */
+  /** Compares the set with a naive implementation, using single-letter keys. */
   @Test
   void aSetContainsWhatItsIntervalsDo() {
     SplittableRandom random = new SplittableRandom(20);

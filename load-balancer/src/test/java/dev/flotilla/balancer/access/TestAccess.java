@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;
 
-/** Users for tests. Each has a token of the same name, and the keys below {@code app/}. */
+/**
+ * Test users, whose tokens equal their names. The reader and writer roles cover the prefix {@code
+ * app/}.
+ */
 public final class TestAccess implements AccessSource {
   private volatile AccessRules rules;
 
@@ -51,7 +54,7 @@ public final class TestAccess implements AccessSource {
     return Role.newBuilder().setName(name).setLevel(level).addAllGrants(List.of(grants)).build();
   }
 
-  /** For all keys that begin with the prefix. */
+  /** Returns a grant for all keys with the prefix. */
   public static KeyGrant grant(String prefix, boolean read, boolean write) {
     ByteString start = ByteString.copyFromUtf8(prefix);
     return KeyGrant.newBuilder()

@@ -56,7 +56,10 @@ public final class TestIssuer implements AutoCloseable {
     }
   }
 
-  /** With the roles of {@link TestAccess}, named by the claim {@code scope}. */
+  /**
+   * Returns access control with the roles of {@link TestAccess}, selected by the JWT's {@code
+   * scope} claim.
+   */
   public AccessControl access(int operationsPerSecond) {
     return access(operationsPerSecond, InstantSource.system());
   }

@@ -11,7 +11,7 @@ import dev.flotilla.control.ring.RingGroup;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** For tests that execute no operations on keys. */
+/** A stub service without groups, for tests that execute no key operations. */
 public class NoGroups implements KvService {
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {

@@ -26,7 +26,7 @@ final class PermitTest {
   private final AdmissionControl gate =
       TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
 
-  /** A read of many pages goes on for a moment after its caller has hung up. */
+  /** A multi-page read may continue briefly after its client has disconnected. */
   @Test
   void aClosedPermitReservesNoMemory() {
     Permit permit = gate.tryAdmit(gate.connect("somebody"));
@@ -58,7 +58,7 @@ final class PermitTest {
     assertThat(reserve(gate.tryAdmit(gate.connect("somebody")))).isCompletedWithValue(true);
 
     stream.close();
-    stream.watchMemory().release(MEGABYTE); // a watch ends on another thread than its stream
+    stream.watchMemory().release(MEGABYTE); // a watch and its stream end on different threads
     assertThat(gate.memoryBytes()).isEqualTo(Permit.COPIES * MEGABYTE);
   }
 
@@ -124,7 +124,7 @@ final class PermitTest {
   /** Each gRPC call connects and disconnects, and so may each HTTP request. */
   @Test
   void aRateHoldsForTheCallersNextConnection() {
-    long now = System.nanoTime() + TimeUnit.HOURS.toNanos(1); // the test ends before this second
+    long now = System.nanoTime() + TimeUnit.HOURS.toNanos(1); // this rate window outlasts the test
     Caller user = gate.connect("user");
     Caller guesser = gate.connect("guesser");
     Caller quiet = gate.connect("quiet");

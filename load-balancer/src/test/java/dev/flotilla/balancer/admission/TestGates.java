@@ -7,7 +7,7 @@ import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
 
-/** Gates at which everybody may do everything. */
+/** Creates {@link AdmissionControl} instances and permits that allow every operation. */
 public final class TestGates {
   public static final AdmissionLimits LIMITS =
       AdmissionLimits.of(4_096, 1 << 20, Duration.ofSeconds(5));
@@ -29,7 +29,10 @@ public final class TestGates {
     return permit(AccessSource.OPEN);
   }
 
-  /** The permit of an anonymous caller, who loses all rights once access is enabled. */
+  /**
+   * Returns the permit of an anonymous caller, who loses all permissions once access control is
+   * enabled.
+   */
   public static Permit permit(AccessSource access) {
     AdmissionControl gate = gate(new NoGroups(), LIMITS, access, new SimpleMeterRegistry());
     return gate.tryAdmit(gate.connect("somebody"));

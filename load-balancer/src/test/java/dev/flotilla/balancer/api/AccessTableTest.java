@@ -19,13 +19,16 @@ import java.util.Map;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-/** Who gets in where. A route that is missing in the table fails the test. */
+/**
+ * Tests which roles may call which HTTP routes. A route that is missing from the table fails the
+ * test.
+ */
 final class AccessTableTest {
   private static final FakeKv KV = new FakeKv(3).withEtcd();
   private static final TestAccess ACCESS = new TestAccess();
   private static final TestApi API = TestApi.guarded(KV, ACCESS).started();
 
-  /** yes = the request was let in, whatever came of it; no = 403; log-in = 401. */
+  /** The expected access: "log-in" is status 401, "no" is 403, and "yes" is any other status. */
   private static final String EXPECTED =
       """
       route                  nobody reader writer editor observer operator admin
@@ -93,7 +96,7 @@ final class AccessTableTest {
       PUT /api/limits               log-in no     no     no     no       no       yes
       """;
 
-  /** Bodies of requests that would be refused before their keys are looked at. */
+  /** Valid bodies for the routes that would reject an empty one before checking key permissions. */
   private static final Map<String, String> BODIES =
       Map.of(
           "/request", "key=app/k&request=SET|app/k|v",
@@ -134,7 +137,7 @@ final class AccessTableTest {
   private static String answer(String route, String caller) {
     KV.reset();
     String[] words = route.split(" ");
-    // The answer to a GET never ends there.
+    // A GET of these routes would stream forever.
     String method =
         words[1].equals("/api/events") || words[1].endsWith(":watch") ? "HEAD" : words[0];
     String path = words[1].replaceAll("\\{.*}", "app%2Fk");
@@ -165,7 +168,9 @@ final class AccessTableTest {
     };
   }
 
-  /** A caller that guesses the client id of another user cannot use up its numbers. */
+  /**
+   * A caller that guesses another user's client id cannot consume that client's sequence numbers.
+   */
   @Test
   void aClientIdBelongsToItsUser() {
     assertThat(identity("writer")).isEqualTo(identity("writer")).isNotEqualTo(identity("editor"));
@@ -209,14 +214,14 @@ final class AccessTableTest {
     assertThat(status("GET", "/v1/kv", "Authorization", "Bearer reader")).isEqualTo(403);
   }
 
-  /** Each is the same key in another spelling, or the same caller. */
   @Test
   void noOtherSpellingOfAPathOrATokenOpensMore() {
     for (String path :
         new String[] {
           "/v1/kv/app%2F..%2Fsecret", "/v1/kv//app/k", "/v1/kv/%61pp", "/v1/kv/App/k"
         }) {
-      int expected = path.contains("..") ? 404 : 403; // no path is resolved: it is a key below app/
+      // ".." is not resolved, so the key is under app/
+      int expected = path.contains("..") ? 404 : 403;
       assertThat(status("GET", path, "Authorization", "Bearer reader")).isEqualTo(expected);
     }
     assertThat(status("GET", "/v1/kv/app/k;x", "Authorization", "Bearer nobody")).isEqualTo(401);

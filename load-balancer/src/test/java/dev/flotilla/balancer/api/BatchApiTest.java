@@ -125,7 +125,10 @@ final class BatchApiTest {
         .contains("\"code\":\"TIMEOUT\",\"retryable\":true");
   }
 
-  /** Each is a request of its own there, and a group takes only so many from all callers. */
+  /**
+   * Each such write is a separate request to its group, which limits the requests of all callers
+   * together.
+   */
   @Test
   void writesThatCannotShareCommandsStartFewAtATime() {
     batch(operations(300));
@@ -201,7 +204,7 @@ final class BatchApiTest {
           "{\"op\":\"add\",\"key\":\"a\"}",
           "{\"op\":\"add\",\"key\":\"a\",\"delta\":1.5}",
           "{\"op\":\"touch\",\"key\":\"a\"}",
-          // Half a character: it would become a question mark, and so another key.
+          // An unpaired surrogate would be encoded as a question mark, giving a different key.
           "{\"op\":\"put\",\"key\":\"a\\ud83d\",\"value\":\"b\"}",
           "{\"op\":\"put\",\"key\":\"a\",\"value\":\"\\ude00\"}",
           "{\"op\":\"put\",\"key\":\"a\",\"key\":\"b\",\"value\":\"c\"}",

@@ -92,7 +92,10 @@ final class ConditionalRequestsTest {
     assertThat(status("PUT", "/v1/kv/none", ifMatch, ifNoneMatch)).isEqualTo(create);
   }
 
-  /** A group refuses another command under a known identity, and replays the same one. */
+  /**
+   * A group rejects a different command that reuses a request identity, and returns the stored
+   * response for an identical one.
+   */
   @Test
   void eachAttemptHasAnIdentityOfItsOwnWhichARetryRepeats() {
     List<CallerIdentity> first = identities();

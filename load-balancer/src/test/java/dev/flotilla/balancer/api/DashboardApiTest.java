@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The addresses of the dashboard's pages, and what its key browser asks. */
+/** Tests the URLs of the dashboard's pages and the API that its key browser uses. */
 final class DashboardApiTest {
   private static final TestApi API = TestApi.guarded(new FakeKv(1), new TestAccess());
 

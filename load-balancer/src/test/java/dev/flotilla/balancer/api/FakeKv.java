@@ -47,7 +47,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** The database in a map: right answers at once, or the failure a test asks for. */
+/** A map-backed {@code KvService} that responds immediately, with optional injected failures. */
 final class FakeKv implements KvService {
   private static final long TERM = 7;
 
@@ -81,12 +81,12 @@ final class FakeKv implements KvService {
     this.slots = Ring.table(ring, 3);
   }
 
-  /** From now on everything fails so. */
+  /** Makes all subsequent requests fail with this code and outcome. */
   synchronized void failWith(FailureCode code, OutcomeCode outcome) {
     failWhere(_ -> true, code, outcome);
   }
 
-  /** From now on requests of this kind fail so. */
+  /** Makes subsequent requests of this kind fail with this code and outcome. */
   synchronized void failWith(CommandOperation kind, FailureCode code, OutcomeCode outcome) {
     failWhere(request -> request.op() == Op.of(kind), code, outcome);
   }
@@ -102,13 +102,13 @@ final class FakeKv implements KvService {
     failureOutcome = outcome;
   }
 
-  /** From now on nothing is answered until the future given back is completed. */
+  /** Blocks all subsequent requests until the returned future is completed. */
   synchronized CompletableFuture<KvAnswer> hold() {
     held = new CompletableFuture<>();
     return held;
   }
 
-  /** From now on there is also the group etcd, with one ordered keyspace. */
+  /** Adds an MVCC group named etcd to the layout. */
   FakeKv withEtcd() {
     hasEtcd = true;
     return this;
@@ -332,7 +332,7 @@ final class FakeKv implements KvService {
 
   private KvAnswer scan(KvRequest.Scan scan) {
     List<KvAnswer.Key> keys = new ArrayList<>();
-    // One key less than asked for now and then: a scan may always end early.
+    // Return fewer keys than requested, because a real scan may always end a page early.
     int most = scan.limit() > 1 ? scan.limit() - 1 : 1;
     for (Map.Entry<ByteString, Entry> stored : entries.entrySet()) {
       ByteString key = stored.getKey();

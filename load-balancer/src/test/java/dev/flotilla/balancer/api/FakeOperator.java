@@ -43,7 +43,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Nodes that answer what a test wants, and the watch over them. Node 2 leads group 1, and so on.
+ * Fake nodes with responses that the test controls, and a {@link ClusterWatch} over them. Node 2
+ * leads group 1, node 5 leads group 2, and so on.
  */
 final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   final LocalKeyspace keyspace = new LocalKeyspace();

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** The form API over a real port, byte for byte. */
+/** Tests the exact responses of the form API over a real socket. */
 final class FormApiTest {
   private static final String OK = "{\"response\":\"\",\"error_code\":\"SUCCESS\"}";
   private static final FakeKv KV = new FakeKv(3);
@@ -283,7 +283,7 @@ final class FormApiTest {
     }
   }
 
-  /** One caller sends its body in pieces, the next one sends two requests at once. */
+  /** One client pipelines two requests, and another sends its request a byte at a time. */
   @Test
   void howTheBytesArriveMakesNoDifference() throws Exception {
     String body = "key=k&request=SET%7Ck%7Cv";
@@ -301,7 +301,7 @@ final class FormApiTest {
     }
   }
 
-  /** As curl does with a large body. */
+  /** curl sends {@code Expect: 100-continue} before a large body. */
   @Test
   void aCallerThatAsksFirstIsToldToGoOnOrRefusedBeforeItSends() throws Exception {
     String body = "key=k&request=SET%7Ck%7Cv";
@@ -343,7 +343,7 @@ final class FormApiTest {
         .containsPattern("flotilla_balancer_refused_total\\{status=\"400\"} [1-9]");
   }
 
-  /** What is not spelled plainly goes the long way, to the same end. */
+  /** A non-canonical path misses the fast path but must get the same response. */
   @Test
   void otherSpellingsOfThePathAnswerTheSame() {
     for (String path : new String[] {"/request?a=b", "/request;a=b", "/r%65quest"}) {

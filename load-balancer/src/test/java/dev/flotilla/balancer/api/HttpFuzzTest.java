@@ -94,7 +94,7 @@ final class HttpFuzzTest {
             "GET /api/ring\n\n",
             "GET /ui/kv.js\nIf-None-Match: \"x\"\nAccept-Encoding: gzip\n\n",
             "OPTIONS /v1/kv/a\n\n",
-            // Half of the last character would be shown.
+            // Truncating these names for the error message would split a surrogate pair.
             "GET /v1/kv?" + "a".repeat(39) + "%F0%9F%98%80=1\n\n",
             "POST /api/write\n" + JSON + "{\"" + "a".repeat(39) + "\ud83d\ude00\":\"\"}",
             "POST /api/write\n" + JSON + "{\"\\ud83d\":\"\"}")
@@ -157,7 +157,10 @@ final class HttpFuzzTest {
     }
   }
 
-  /** Spring answers on threads of its own, and a connection without a socket allows only one. */
+  /**
+   * Delivers responses on the test thread. Spring responds on other threads, but the socketless
+   * connection is single-threaded.
+   */
   private static final class OnTestThread implements WebApplication {
     private final Queue<Runnable> answers = new ArrayDeque<>();
 

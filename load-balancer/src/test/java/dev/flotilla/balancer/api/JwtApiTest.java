@@ -12,7 +12,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** JSON Web Tokens at the HTTP port, from an issuer that is asked over HTTP. */
+/** Tests JSON Web Tokens at the HTTP port, with the issuer's keys fetched over HTTP. */
 final class JwtApiTest {
   private final TestIssuer issuer = new TestIssuer();
   private final TestApi api = TestApi.guarded(new FakeKv(1), issuer.access(1));
@@ -54,7 +54,7 @@ final class JwtApiTest {
             .toList();
     assertThat(answers).allMatch(answer -> answer.join() == 401);
     long seconds = Duration.ofNanos(System.nanoTime() - startNanos).toSeconds();
-    // One at the start, one at once, and one for each second that has started since.
+    // One fetch at startup, one for the first token, and one per started second, plus a margin.
     assertThat((long) issuer.fetches.get()).isLessThanOrEqualTo(3 + 2 * seconds);
   }
 

@@ -160,7 +160,7 @@ final class KvApiTest {
     assertThat(API.call("DELETE", "/v1/kv/" + encoded, "").statusCode()).isEqualTo(204);
   }
 
-  /** As curl sends them. */
+  /** curl sends these characters unescaped. */
   @Test
   void charactersThatAPathMayNotHoldAreTakenAllTheSame() {
     String key = "a|b{c}\"^`\\<>";
@@ -209,7 +209,7 @@ final class KvApiTest {
     assertThat(deleted.body()).isEmpty();
   }
 
-  /** A cache would go on saying that a key is absent, too. */
+  /** Also covers 404 responses, or an HTTP cache would keep reporting a key as absent. */
   @Test
   void noCacheKeepsWhatWasRead() {
     API.call("PUT", "/v1/kv/k", "v");

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.Test;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Holds the description true: what is served is described, what is described happens, and nothing
- * else does.
+ * Checks the OpenAPI document against the server: both must have the same endpoints and status
+ * codes.
  */
 final class OpenApiTest {
   private static final FakeKv KV = new FakeKv(3);
@@ -51,13 +51,13 @@ final class OpenApiTest {
   }
 
   private static Set<String> served() {
-    // OpenAPI's variables cannot hold a slash, so the folder has an entry of its own.
+    // OpenAPI path variables cannot contain a slash, so the subdirectory has a separate entry.
     return Stream.concat(API.web.endpoints().stream(), Stream.of("GET /ui/vendor/{asset}"))
         .map(endpoint -> endpoint.toLowerCase(Locale.ROOT))
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** They do not know merge keys, and name the methods of a client by the operation ids. */
+  /** Client generators do not support YAML merge keys, and name methods after the operation ids. */
   @Test
   void generatorsOfClientsTakeTheDescription() {
     String text = API.call("GET", "/openapi.yaml", "").body();
@@ -141,7 +141,7 @@ final class OpenApiTest {
       note("get /api/sizes", API.call("GET", "/api/sizes" + query, ""));
     }
     failing(() -> note("get /api/sizes", API.call("GET", "/api/sizes", "")));
-    // Its stream has no end of its own; FlotillaClientTest reads one.
+    // The response stream never ends, so FlotillaClientTest covers this status.
     happened.add("get /v1/kv:watch 200");
     note("get /v1/kv:watch", API.call("GET", "/v1/kv:watch?key=a&prefix=b", ""));
   }
@@ -386,7 +386,7 @@ final class OpenApiTest {
     }
     note("get /ui/{asset}", API.call("GET", "/ui/none", ""));
     note("get /ui/vendor/{asset}", API.call("GET", "/ui/vendor/none", ""));
-    // Its stream has no end of its own; that it begins is what OperatorApiTest reads.
+    // The response stream never ends, so OperatorApiTest covers this status.
     happened.add("get /api/events 200");
     API.operator.close();
     note("get /api/events", API.call("GET", "/api/events", ""));
@@ -396,7 +396,7 @@ final class OpenApiTest {
     return API.call("POST", path, body, "Content-Type", WebResponse.JSON);
   }
 
-  /** The failures that any operation on a group may meet. */
+  /** Runs the call with each failure that any operation on a group can have. */
   private static void failing(Runnable call) {
     failWith(FailureCode.OVERLOADED, call);
     failWith(FailureCode.NO_LEADER, call);
@@ -440,7 +440,7 @@ final class OpenApiTest {
     happened.add(operation + " " + response.statusCode());
   }
 
-  /** {@code method path status} of everything in the document, as it is served. */
+  /** Returns {@code method path status} for every response in the served document. */
   @SuppressWarnings("unchecked")
   private static Set<String> statuses() {
     Map<String, Object> document = new Yaml().load(API.call("GET", "/openapi.yaml", "").body());

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What people see and press: the dashboard's files and its API. */
+/** Tests the dashboard's static files and its API. */
 final class OperatorApiTest {
   private static final FakeKv KV = new FakeKv(3);
   private static final TestApi API = new TestApi(KV, TestApi.LIMITS).started();

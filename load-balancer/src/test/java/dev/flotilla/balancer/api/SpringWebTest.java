@@ -7,7 +7,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Test;
 
-/** Where Spring and the balancer's connections meet. */
+/** Tests the integration of Spring with the balancer's HTTP connections. */
 final class SpringWebTest {
   private static final String[] JSON = {"Content-Type", "application/json"};
   private static final TestApi API = new TestApi(new FakeKv(3), TestApi.LIMITS).started();

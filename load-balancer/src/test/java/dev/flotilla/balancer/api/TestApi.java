@@ -56,12 +56,12 @@ final class TestApi implements AutoCloseable {
     this(kv, limits, true);
   }
 
-  /** With fault injection disabled. */
+  /** Creates an API with fault injection disabled. */
   static TestApi withoutChaos(FakeKv kv) {
     return new TestApi(kv, LIMITS, false);
   }
 
-  /** One whose callers must log in. */
+  /** Creates an API that requires authentication. */
   static TestApi guarded(FakeKv kv, AccessSource access) {
     return guarded(kv, new AccessControl(access, null));
   }
@@ -70,7 +70,7 @@ final class TestApi implements AutoCloseable {
     return new TestApi(kv, LIMITS, true, access, DRAIN);
   }
 
-  /** One that waits this long for requests in flight when it closes. */
+  /** Creates an API that waits this long for in-flight requests when it closes. */
   static TestApi draining(FakeKv kv, Duration drain) {
     return new TestApi(kv, LIMITS, true, open(), drain);
   }

@@ -21,7 +21,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
-/** What the gate does with a transaction. The JSON of the tests has single quotes. */
+/** Tests admission control for transactions. The JSON in these tests uses single quotes. */
 final class TxnAdmissionTest {
   private static final String PUT = "{'op':'put','key':'app/a','value':'secret'}";
   private static final String GET = "{'op':'get','key':'app/a'}";

@@ -16,7 +16,10 @@ import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The JSON of the tests has single quotes. */
+/**
+ * Tests {@code POST /v1/kv:txn}. JSON is written with single quotes, which are replaced before
+ * sending.
+ */
 final class TxnApiTest {
   private static final FakeKv KV = new FakeKv(3);
   private static final TestApi API = new TestApi(KV, TestApi.LIMITS);

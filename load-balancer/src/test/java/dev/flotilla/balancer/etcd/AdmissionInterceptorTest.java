@@ -53,7 +53,10 @@ final class AdmissionInterceptorTest {
     assertThat(third.status).isNull();
   }
 
-  /** Nor do they need one: a client whose watch is refused gives it up for good. */
+  /**
+   * Watches are admitted even at the in-flight limit, because a client never retries a rejected
+   * watch.
+   */
   @Test
   void watchesTakeNoneOfTheCallersOperations() {
     ServerCall.Listener<PutRequest> running = start(new Call<>(KVGrpc.getPutMethod()));
@@ -119,7 +122,7 @@ final class AdmissionInterceptorTest {
         });
   }
 
-  /** Remembers how it was closed. */
+  /** A fake call that records the status it was closed with. */
   private static final class Call<Q, A> extends ServerCall<Q, A> {
     private final MethodDescriptor<Q, A> method;
     @Nullable Status status;

@@ -60,7 +60,10 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** What users may do through etcd's API. Everybody here has rights below {@code app/} only. */
+/**
+ * Tests access control in the etcd API. Ordinary users have permissions only for the prefix {@code
+ * app/}.
+ */
 final class EtcdAccessTest {
   private static final TestAccess ACCESS = new TestAccess();
   private static final Queue<String> AUDIT = new ConcurrentLinkedQueue<>();
@@ -186,7 +189,7 @@ final class EtcdAccessTest {
         .getID();
   }
 
-  /** Its owner could not revoke it any more, and so not give up its locks. */
+  /** Otherwise, the lease's owner could no longer revoke it to release their locks. */
   @Test
   void nobodyAttachesAKeyToTheLeaseOfOthersKeys() {
     long lease = grant("admin");
@@ -300,7 +303,10 @@ final class EtcdAccessTest {
     streams.forEach(Received::hangUp);
   }
 
-  /** Watches on a new stream, which stays open. */
+  /**
+   * Creates a watch on a new stream, which stays open. Returns the cancel reason, which is empty on
+   * success.
+   */
   private static String refusal(
       String user, WatchRequest watch, List<Received<WatchRequest, WatchResponse>> streams)
       throws InterruptedException {

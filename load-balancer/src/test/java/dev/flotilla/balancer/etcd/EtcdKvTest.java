@@ -137,7 +137,10 @@ final class EtcdKvTest {
     assertRefused(() -> kv.put(put("a", "1")), "UNAVAILABLE: etcdserver: no leader");
   }
 
-  /** This is how clients ask whether they still have a lock: an old answer would say yes. */
+  /**
+   * Clients use such a transaction to check that they still hold a lock, which a stale read could
+   * wrongly confirm.
+   */
   @Test
   void aTransactionOfComparisonsOnlyIsAnsweredByTheLeader() {
     TxnRequest check =

@@ -221,7 +221,7 @@ final class EtcdLockTest {
     locks.lock(lock(1));
     Received<LockRequest, LockResponse> second = ask(2);
     await().until(() -> keys().contains("L/2"));
-    locks.lock(lock(1)); // a round trip behind the second call
+    locks.lock(lock(1)); // gives the second call a round trip's time
     assertThat(second.isEmpty()).isTrue();
 
     unlock("L/1");

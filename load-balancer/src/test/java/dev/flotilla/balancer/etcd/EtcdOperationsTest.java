@@ -30,7 +30,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What clients and tools ask beside the data. */
+/** Tests the administrative RPCs of the etcd port, such as status, members, alarms and health. */
 final class EtcdOperationsTest {
   private final TestEtcd etcd = new TestEtcd();
   private final MaintenanceGrpc.MaintenanceBlockingStub maintenance =

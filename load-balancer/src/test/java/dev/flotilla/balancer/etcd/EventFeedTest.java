@@ -134,8 +134,8 @@ final class EventFeedTest {
   }
 
   /**
-   * Every watcher gets every event of its interval once, in order and whole revisions, however slow
-   * it is and wherever it begins; or it is told that compaction was faster.
+   * Every watcher gets each event of its key range exactly once, in order and in whole revisions,
+   * whatever its speed and start revision, or is notified that the events were compacted.
    */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20})

@@ -5,11 +5,11 @@ import io.grpc.stub.ServerCallStreamObserver;
 import java.util.ArrayList;
 import java.util.List;
 
-/** The client of a call without a network. It reads when a test says so. */
+/** An in-memory gRPC client whose flow control the test drives. */
 class FakeClient<A> extends ServerCallStreamObserver<A> {
   final List<A> received = new ArrayList<>();
 
-  /** Whether it reads what it is sent at once. */
+  /** Whether the client reads each message immediately. */
   boolean reads = true;
 
   /** Whether the call was ended by either side. */

@@ -25,22 +25,22 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A group of one replica in memory: a real state machine, without a log. Time passes only when a
- * test says so. Thread-safe.
+ * An in-memory group with one replica: a real state machine with no log and a manual clock.
+ * Thread-safe.
  */
 public final class LocalKeyspace implements MvccService, AutoCloseable {
   public static final int GROUP = 9;
 
-  /** What is wrong with the group. */
+  /** A fault to inject into the group. */
   public enum Trouble {
     NONE,
     /** Stale reads still work. */
     NO_LEADER,
-    /** Commands take effect, and nobody learns of it. */
+    /** Commands take effect, but callers get a timeout with an unknown outcome. */
     ANSWERS_LOST,
     /** Refuses everything. */
     OVERLOADED,
-    /** Requests get no answer until the trouble ends. */
+    /** Requests get no response until the fault is cleared. */
     SILENT
   }
 
@@ -66,7 +66,7 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
     applyEntry(machine.wake().orElseThrow().command());
   }
 
-  /** Carries out a command in the machine's own format. */
+  /** Applies a command that is already encoded in the state machine's format. */
   public void command(byte[] command) {
     synchronized (this) {
       applyEntry(command);
@@ -85,7 +85,7 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
     return answer;
   }
 
-  /** What was asked so far, in order. */
+  /** Returns the requests received so far, in order. */
   public synchronized List<MvccRequest> requests() {
     return List.copyOf(requests);
   }
@@ -97,12 +97,12 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
     answerAll();
   }
 
-  /** Begins a new term, which restarts the time of all leases. */
+  /** Begins a new term, which restarts the TTL of every lease. */
   public synchronized void elect() {
     term++;
   }
 
-  /** Lets time pass, and leases end. */
+  /** Advances the clock and expires the leases that are due. */
   public void pass(long millis) {
     synchronized (this) {
       nowMillis += millis;
@@ -113,7 +113,7 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
     answerAll();
   }
 
-  /** Answers reads that wait for news as if their time were over. */
+  /** Times out all reads that are waiting for changes. */
   public void timeOutReads() {
     List<Waiting> over = new ArrayList<>();
     synchronized (this) {
@@ -124,11 +124,11 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
         each -> each.answer.complete(failed(FailureCode.TIMEOUT, OutcomeCode.NOT_APPLIED)));
   }
 
-  /** Answers what can be answered. Futures complete outside the monitor. */
+  /** Completes every pending request that is ready. Futures complete outside the monitor. */
   private void answerAll() {
     List<Runnable> answers = new ArrayList<>();
     synchronized (this) {
-      // A command may end the wait of a read that came before it.
+      // A command may unblock an earlier read.
       for (boolean again = true; again; ) {
         again = false;
         for (Iterator<Waiting> all = waiting.iterator(); all.hasNext(); ) {
@@ -179,7 +179,7 @@ public final class LocalKeyspace implements MvccService, AutoCloseable {
       return failed(FailureCode.NO_LEADER, OutcomeCode.NOT_APPLIED);
     }
     CommandResult result = apply(command.toBuilder().setLevel(Levels.NEWEST).build().toByteArray());
-    // A leader removes compacted history without being asked.
+    // A real leader removes compacted history automatically.
     while (command.hasCompact()
         && machine.wake().filter(wake -> wake.atMillis() == 0).isPresent()) {
       applyEntry(machine.wake().orElseThrow().command());

@@ -42,7 +42,7 @@ final class LockWaiterTest {
     return new LockQueues(new OpenCalls(store, world.loop(seed)));
   }
 
-  /** Has one lease, and one call at a time. */
+  /** A client with one lease and at most one call in progress. */
   private final class Client {
     final long lease;
     Call call = new Call(this);
@@ -107,7 +107,10 @@ final class LockWaiterTest {
         .getCount();
   }
 
-  /** A leader changes its value by campaigning again. It must not lose what it has by that. */
+  /**
+   * An election's leader updates its value by campaigning again. Cancelling that call must not cost
+   * it the lock.
+   */
   @Test
   void whoHoldsTheLockKeepsItWhenAnotherCallOfItsHangsUp() {
     Client leader = clients.getFirst();

@@ -9,7 +9,7 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.SplittableRandom;
 
-/** Time that passes only when a test says so, and a loop that runs in the test's thread. */
+/** A manually advanced clock and a task loop that runs on the test's thread. */
 public final class ManualEnvironment {
   private record Timer(long atNanos, long number, Runnable task) {}
 
@@ -52,7 +52,7 @@ public final class ManualEnvironment {
     while (runOne()) {}
   }
 
-  /** Lets time pass, with all that happens meanwhile. */
+  /** Advances the clock, running all timers and tasks that become due. */
   public void pass(long nanos) {
     long untilNanos = nowNanos + nanos;
     run();

@@ -28,7 +28,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Ranges and the memory for their answers. */
+/** Tests the memory accounting of range responses. */
 final class RangeCallTest {
   private static final int MEGABYTE = 1 << 20;
   private static final ByteString PREFIX = ByteString.copyFromUtf8("k");
@@ -37,7 +37,7 @@ final class RangeCallTest {
   private final EtcdStore store =
       new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
 
-  /** A caller has room for an answer of 16 MiB, the least that there is. */
+  /** Gives a caller the smallest possible budget, which fits a 16 MiB response. */
   private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
@@ -103,7 +103,10 @@ final class RangeCallTest {
     assertThat(gate.memoryBytes()).isZero();
   }
 
-  /** If it kept the memory of each, it would wait for memory that it holds itself. */
+  /**
+   * If the listing kept the memory for each lock's contenders, it would wait for memory that it
+   * holds itself.
+   */
   @Test
   void aPageOfLocksHoldsTheContendersOfOneLockAtATime() {
     for (int lease = 1; lease <= 8; lease++) {

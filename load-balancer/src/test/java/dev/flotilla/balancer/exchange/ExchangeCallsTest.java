@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A caller's message passes through to its group, but not past the gate. */
+/**
+ * Tests that a client's calls are forwarded to their group, subject to the limits of admission
+ * control.
+ */
 final class ExchangeCallsTest {
   private final List<KvRequest> sent = new ArrayList<>();
   private final KvService groups =
@@ -45,7 +48,7 @@ final class ExchangeCallsTest {
     }
   }
 
-  /** Clients of 0.3.0 choose their result by the kind. */
+  /** Clients of release 0.3.0 derive the result type from the {@code kind} field. */
   @Test
   void onlyAnAddIsAnsweredWithASum() throws Exception {
     String expected = "group: 1 term: 2 key { revision: 3 existed: true %s }";
@@ -72,7 +75,7 @@ final class ExchangeCallsTest {
     assertThat(sent).isEmpty();
   }
 
-  /** The group may have such a key from the time of a higher limit. */
+  /** The key may have been written while the size limit was higher. */
   @Test
   void theGroupAnswersAGetOfALongKey() throws Exception {
     assertThat(answer("get: '" + "k".repeat(5_000) + "'").hasFailure()).isFalse();

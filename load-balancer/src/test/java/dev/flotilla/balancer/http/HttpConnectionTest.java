@@ -19,7 +19,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A connection without a socket, whose time the test decides. */
+/** Tests an HTTP connection on an embedded channel with a manual clock. */
 final class HttpConnectionTest {
   private static final String HEAD = "POST /echo HTTP/1.1\r\nHost: x\r\nContent-Length: ";
 
@@ -183,7 +183,7 @@ final class HttpConnectionTest {
     assertThat(handling).hasSize(3);
   }
 
-  /** As {@code printf ... | nc} does. */
+  /** The client half-closes after sending, as {@code printf ... | nc} does. */
   @Test
   void aCallerThatHasSentAllStillGetsItsResponses() {
     send(HEAD + "2\r\n\r\nok" + "GET /later HTTP/1.1\r\nHost: x\r\n\r\n");

@@ -14,7 +14,7 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** A connection without a socket, whose time the test decides. Everything runs on its thread. */
+/** An HTTP connection with no socket and a manual clock. Everything runs on the test's thread. */
 public final class TestConnection implements AutoCloseable {
   final EmbeddedChannel channel = new EmbeddedChannel(new HttpServerCodec());
 
@@ -53,7 +53,7 @@ public final class TestConnection implements AutoCloseable {
     }
   }
 
-  /** As when the caller has sent all and still reads. */
+  /** Simulates a half-close: the client has finished sending but still reads. */
   public void endInput() {
     channel.pipeline().fireUserEventTriggered(ChannelInputShutdownEvent.INSTANCE);
   }

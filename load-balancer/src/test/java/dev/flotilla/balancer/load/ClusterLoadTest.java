@@ -32,7 +32,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Two balancers, and the boards of two voters of meta. */
+/**
+ * Tests load reports with two balancers and the load aggregators of two voters of the metadata
+ * group.
+ */
 final class ClusterLoadTest {
   private final AtomicLong nanos = new AtomicLong();
   private final MemoryBoards boards = new MemoryBoards();

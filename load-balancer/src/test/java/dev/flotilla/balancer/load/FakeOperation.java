@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.LatencyPhase;
 import java.util.concurrent.TimeUnit;
 
-/** A GET of Redis on one key, until a test changes it. */
+/** A mutable operation record that defaults to a Redis GET of one key. */
 public final class FakeOperation implements OperationRecord {
   public ByteString key;
   public String user;

@@ -9,14 +9,17 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The load of one balancer, whose seconds the test ends. */
+/**
+ * The load statistics of a single balancer, with one-second intervals that the test advances
+ * manually.
+ */
 public final class LoneLoad {
   public final ClusterLoad load;
 
   private final AtomicLong nanos;
   private volatile Runnable endOfSecond = () -> {};
 
-  /** One that reaches no board. */
+  /** Creates an instance that reaches no aggregator. */
   public LoneLoad(KvService cluster) {
     this("here:8080", cluster, new MemoryBoards(), new AtomicLong());
   }

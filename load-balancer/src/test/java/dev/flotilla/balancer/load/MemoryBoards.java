@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Boards by their address. Other addresses are down. */
+/** In-memory load aggregators by address. Calls to any other address fail. */
 final class MemoryBoards implements LoadAggregatorCalls {
   final Map<String, LoadAggregator> running = new HashMap<>();
 

@@ -64,7 +64,7 @@ public final class TestBalancers {
 
     private Instance(BalancerRecord self) {
       RouterEnvironment manual = time.environment(random.nextLong());
-      // A Redis port's event loop sets timers too.
+      // Synchronized because a Redis port's event loop also sets timers.
       environment =
           new RouterEnvironment(
               manual.ticker(),
@@ -143,7 +143,7 @@ public final class TestBalancers {
     return MetaStore.of(List.of(group), service, environment).orElseThrow();
   }
 
-  /** A balancer whose host has its name. */
+  /** Returns the record of a balancer that uses its name as its host name. */
   public static BalancerRecord.Builder record(String name, String... masters) {
     return BalancerRecord.newBuilder()
         .setName(name)

@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** The nodes at a:1 and a:2, of the cluster c. */
+/** Uses a cluster named "c" with nodes at the addresses a:1 and a:2. */
 final class NodeReachabilityTest {
   private static final List<GroupView.Member> MEMBERS =
       List.of(new GroupView.Member(1, "a:1"), new GroupView.Member(2, "a:2"));

@@ -23,7 +23,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A service whose group 2 has slots in the list of groups, and none in the table read next. */
+/**
+ * Tests the readiness probe. The test class is also the fake service, in which group 2 has a slot
+ * in {@code groups()} but none in the slot table that is read afterwards.
+ */
 final class ProbesTest implements KvService {
   private final List<KvRequest> requests = new ArrayList<>();
   private boolean knowsLevel = true;

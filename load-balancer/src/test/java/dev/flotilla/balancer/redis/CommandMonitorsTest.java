@@ -26,7 +26,7 @@ final class CommandMonitorsTest {
     return monitor;
   }
 
-  /** Without its time and address. */
+  /** Returns the monitor's next line without the timestamp and client address. */
   private static String next(RespSocket monitor) throws IOException {
     return monitor.read().replaceFirst("^\\+\\d+\\.\\d{6} \\[(\\d+) 127\\.0\\.0\\.1:\\d+] ", "$1 ");
   }
@@ -69,7 +69,7 @@ final class CommandMonitorsTest {
     RespSocket client = port.connect();
     String echo = RespSocket.command("ECHO", "\0".repeat(4_000));
 
-    // Four times its limit, which is more than the sockets hold.
+    // Produce four times the monitor's output limit, which exceeds the socket buffers.
     for (int i = 0; i < CommandMonitors.MAX_UNREAD_BYTES / 4_000; i++) {
       assertThat(client.write(echo).read()).startsWith("$4000");
     }

@@ -30,7 +30,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 import org.slf4j.LoggerFactory;
 
-/** What becomes of commands and replies when either side ends the connection, or refuses. */
+/**
+ * Tests what happens to commands and replies when either side closes the connection or a command is
+ * rejected.
+ */
 @Tag("slow")
 @ParameterizedClass(name = "{0} event loops")
 @ValueSource(ints = {1, 4})
@@ -70,7 +73,7 @@ final class ConnectionEndTest {
     assertThat(port.gauge("flotilla_balancer_waiting")).isZero();
   }
 
-  /** A client whose socket takes few unsent bytes. */
+  /** Connects a client with a small send buffer. */
   private RespSocket narrow() throws IOException {
     Socket socket = new Socket();
     socket.setSendBufferSize(128 << 10);
@@ -161,7 +164,10 @@ final class ConnectionEndTest {
     assertThat(log).singleElement().asString().contains("reason=slow", "10 seconds");
   }
 
-  /** The client writes all of it before it reads, so its end may arrive after the refusal. */
+  /**
+   * A client writes the whole pipeline before reading, so the rest of it may arrive after the
+   * rejection.
+   */
   @Test
   void theRestOfARefusedPipelineIsRefusedHoweverLateItArrives() throws Exception {
     port.maxOperations = 4;
@@ -217,7 +223,7 @@ final class ConnectionEndTest {
     stop.get();
   }
 
-  /** Its library would send an unanswered command again. */
+  /** The client library would resend a command that got no reply. */
   @Test
   void aSubscriberThatHasMissedMessagesStillGetsTheRepliesToItsCommands() throws IOException {
     RespSocket client = port.connect().write("get slow\r\n");

@@ -16,7 +16,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Commands and MULTIs that exceed their caller's share of a balancer with a heap of 384 MiB. */
+/**
+ * Tests commands and MULTIs that exceed their caller's share of memory on a balancer with a 384 MiB
+ * heap.
+ */
 @Tag("slow")
 final class LargeInputTest {
   private static final String MEBIBYTE = "v".repeat(1 << 20);

@@ -149,7 +149,7 @@ final class RedisAccessTest {
     await(() -> port.requests.size() == 1);
     access.set(TestAccess.table());
     port.slow.complete(new KvAnswer.Absent(1, 1));
-    // The start of the watch wakes it before the port has checked its connections.
+    // The start of the watch wakes the command before the port has rechecked its connections.
     assertThat(anna.read()).isEqualTo("-" + EngineErrors.NO_PERMISSION);
     assertThat(anna.call("PING")).isEqualTo(NO_AUTH);
   }
@@ -191,7 +191,10 @@ final class RedisAccessTest {
     }
   }
 
-  /** After an error to one of them, ioredis fails its SUBSCRIBE too, which ends its process. */
+  /**
+   * If a handshake command gets an error, ioredis also fails its SUBSCRIBE, which terminates the
+   * application.
+   */
   @Test
   void aHandshakeOrSubscriptionWaitsForTheRulesAndThenGetsNoReply() throws IOException {
     port.access = new AccessControl(() -> AccessRules.NOT_LOADED, null);
@@ -301,7 +304,7 @@ final class RedisAccessTest {
   @Test
   void onlyAnAuthenticatedConnectionMayIdle() throws IOException {
     RespSocket stranger = port.connect();
-    // Once it has an answer, its loop has noted when it came.
+    // The reply proves that the event loop has recorded when the connection was opened.
     assertThat(stranger.call("PING")).startsWith("-NOAUTH");
     RespSocket anna = as("anna");
     port.pass(31);

@@ -31,7 +31,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Clients that send too much, too slowly or nonsense, that do not read, and that leave. */
+/**
+ * Tests clients that send oversized, slow or malformed input, do not read replies, or disconnect.
+ */
 @Tag("slow")
 @ParameterizedClass(name = "{0} event loops")
 @ValueSource(ints = {1, 4})
@@ -57,7 +59,7 @@ final class RedisConnectionTest {
     assertThat(port.gauge("flotilla_redis_connections")).isZero();
   }
 
-  /** A client whose socket takes few unread bytes. */
+  /** Connects a client with a small receive buffer. */
   private RespSocket narrow() throws IOException {
     Socket socket = new Socket();
     socket.setReceiveBufferSize(32 << 10);
@@ -75,7 +77,7 @@ final class RedisConnectionTest {
     });
   }
 
-  /** Takes the gate's memory, as the caller's other requests would. */
+  /** Exhausts the caller's memory budget in admission control, as its other requests would. */
   private Permit fillTheGate() throws IOException {
     port.port();
     Permit permit = port.gate().newUncountedPermit(port.gate().connect("127.0.0.1"));
@@ -285,7 +287,7 @@ final class RedisConnectionTest {
   @Test
   void aCommandThatGetsNoMemoryInTimeIsRefusedAndTheNextOneServed() throws Exception {
     try (Permit _ = fillTheGate()) {
-      // A MULTI that keeps what it has borrowed.
+      // An open MULTI holds on to the memory that it borrowed for a large command.
       RespSocket borrower = port.connect();
       borrower.call("MULTI");
       assertThat(borrower.call("ECHO " + MEBIBYTE)).isEqualTo("+QUEUED");
@@ -300,7 +302,7 @@ final class RedisConnectionTest {
     }
   }
 
-  /** The MULTI behind it would run unguarded. */
+  /** Otherwise the following MULTI would run without the protection of the WATCH. */
   @Test
   void aWatchThatGetsNoMemoryForItsRestClosesItsConnection() throws Exception {
     try (Permit _ = fillTheGate()) {
@@ -386,7 +388,10 @@ final class RedisConnectionTest {
     assertThat(client.read()).isEqualTo(":1");
   }
 
-  /** The client would take the MULTI for ended, and get QUEUED for all that it sends next. */
+  /**
+   * Otherwise the client would assume that the MULTI has ended, and get QUEUED for every later
+   * command.
+   */
   @Test
   void anExecThatIsRefusedForOverloadClosesItsConnection() throws Exception {
     port.maxOperations = 4;

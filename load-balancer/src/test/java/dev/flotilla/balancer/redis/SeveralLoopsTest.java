@@ -17,7 +17,7 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What one connection does to another, when each has an event loop of its own. */
+/** Tests interactions between connections on different event loops. */
 final class SeveralLoopsTest {
   private static final int LOOPS = 4;
 
@@ -32,7 +32,10 @@ final class SeveralLoopsTest {
     assertThat(port.gauge("flotilla_balancer_waiting")).isZero();
   }
 
-  /** One for each loop, with the ids from 1. The last shares the engine's. */
+  /**
+   * Opens one connection per event loop, with ids from 1. The last connection shares the engine's
+   * loop.
+   */
   private List<RespSocket> connectAll() throws IOException {
     List<RespSocket> all = new ArrayList<>();
     for (int id = 1; id <= LOOPS; id++) {

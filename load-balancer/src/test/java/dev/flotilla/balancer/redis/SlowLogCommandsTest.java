@@ -11,7 +11,7 @@ import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The port's clock stands still, so only the limit 0 keeps commands. */
+/** The test clock does not advance, so commands enter the slow log only with a threshold of 0. */
 final class SlowLogCommandsTest {
   private final TestRedisPort port = new TestRedisPort();
 

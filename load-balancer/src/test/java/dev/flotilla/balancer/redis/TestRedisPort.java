@@ -63,8 +63,8 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
 /**
- * A Redis port on loopback, whose clock the test moves. Behind it is no cluster: keys are absent,
- * and a read of {@code slow} waits for the test.
+ * A Redis port on loopback with a manual clock and a stub cluster. Keys are absent by default, and
+ * a read of {@code slow} blocks until the test completes it.
  */
 final class TestRedisPort implements AutoCloseable {
   final MeterRegistry registry = new SimpleMeterRegistry();
@@ -72,7 +72,7 @@ final class TestRedisPort implements AutoCloseable {
   final List<KvRequest> requests = new CopyOnWriteArrayList<>();
   final CompletableFuture<KvAnswer> slow = new CompletableFuture<>();
 
-  // Settings, which count until the first connection.
+  // These settings must be made before the first connection.
   AccessControl access = new AccessControl(AccessSource.OPEN, null);
   AuditTrail.Options auditing = AuditTrail.Options.DEFAULT;
   int eventLoops;
@@ -81,10 +81,10 @@ final class TestRedisPort implements AutoCloseable {
   boolean followsValueLimit;
   boolean anonymousSentinel;
 
-  /** Opens the Sentinel port, unless it is null. */
+  /** If not null, the Sentinel port is opened too. */
   BalancerMembership membership;
 
-  /** By default the least: 32 MiB in the gate, and as much to spare. */
+  /** Defaults to the minimum: 32 MiB for admission control, and as much overflow memory. */
   long memoryBytes = 1;
 
   Set<String> proxies = Set.of();
@@ -195,7 +195,7 @@ final class TestRedisPort implements AutoCloseable {
       Cluster cluster = new Cluster();
       gate = new AdmissionControl(cluster, limits, access, trail, registry);
       RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));
-      // Without groups to ask, a watch begins at once and never has an event.
+      // This layout has no groups, so a watch starts immediately and never has an event.
       KeyFeeds feeds =
           new KeyFeeds(
               (_, _) -> new CompletableFuture<>(),
@@ -207,7 +207,7 @@ final class TestRedisPort implements AutoCloseable {
       lone = new LoneLoad(cluster);
       ClusterLoad load = lone.load;
       gate.recorder().addListener(load);
-      // Without a quota it asks no group.
+      // No router is needed, because no group is queried without a quota.
       QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(null), environment);
       host =
           new RedisHost(
@@ -216,7 +216,7 @@ final class TestRedisPort implements AutoCloseable {
       for (int i = 0; i < eventLoops; i++) {
         EventLoop loop = network.nextLoop();
         RouterEnvironment confined = CacheLoop.confine(environment, loop);
-        // It knows no leader, so every read goes on to the lanes.
+        // The cache knows no leader, so every read falls through to the engine.
         NodeConnections none =
             new GrpcConnections(Map.of(), NodeClient.Options.of("test"), network);
         loops.add(
@@ -243,7 +243,8 @@ final class TestRedisPort implements AutoCloseable {
               loops,
               registry);
       open.push(port);
-      // Connections take the loops in turn. With several, the first three avoid the engine's.
+      // Connections get loops round-robin. With several loops, the first three connections avoid
+      // the engine's loop.
       assertThat(network.nextLoop()).isSameAs(loops.getFirst().loop());
     }
     return port;

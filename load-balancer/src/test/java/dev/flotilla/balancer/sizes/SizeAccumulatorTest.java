@@ -19,7 +19,10 @@ final class SizeAccumulatorTest {
         .build();
   }
 
-  /** As with a folder for each session. One large folder begins early, and one late and slowly. */
+  /**
+   * Models one key prefix per session. One large prefix appears early, and another appears late and
+   * grows slowly.
+   */
   @Test
   void amongManyFoldersTheLargeOnesAreKeptInBoundedMemory() {
     int steps = 200;

@@ -22,7 +22,7 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Walks over real state machines behind a router, in simulated time. */
+/** Runs size scans against real state machines behind a router, in simulated time. */
 final class SizeScanTest {
   private static final long MILLI = MovingCluster.MILLI;
   private static final String LARGE = "{large}";
@@ -66,7 +66,7 @@ final class SizeScanTest {
         });
   }
 
-  /** Returns the milliseconds that it took. */
+  /** Advances time until the future completes, and returns the elapsed milliseconds. */
   private int await(CompletableFuture<?> end, Runnable eachMilli) {
     int millis = 0;
     for (; !end.isDone() && millis < 60_000; millis++) {
@@ -125,7 +125,7 @@ final class SizeScanTest {
             CompletableFuture.allOf(start(walk()), start(walk()), start(walk()), start(walk())),
             () -> cluster.router.executeAll(List.of(get, get), CallOptions.DEFAULT));
 
-    // A round takes two milliseconds, and the walks take turns.
+    // A round takes two milliseconds, and the scans run their rounds one at a time.
     assertThat(quiet).isBetween(2 * (quietRounds - 4), 2 * quietRounds);
     assertThat(busy).isGreaterThan(5 * quiet);
   }

@@ -42,7 +42,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** The watch with time in the test's hand: a look happens when {@link #tick} says so. */
+/** Tests {@link ClusterWatch} with a manual timer: scheduled polls run only in {@link #tick}. */
 final class ClusterWatchTest {
   private final Nodes nodes = new Nodes();
   private final List<String> audited = new ArrayList<>();

@@ -10,7 +10,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 final class FailureRateTest {
-  /** The key browser learns from such an answer that a key is a collection. */
+  /** The dashboard's key browser relies on wrong_type errors to detect collections. */
   @Test
   void aKeyOfAnotherTypeIsNoFailureOfTheCluster() {
     MeterRegistry registry = new SimpleMeterRegistry();

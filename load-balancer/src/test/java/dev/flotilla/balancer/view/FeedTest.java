@@ -43,7 +43,7 @@ final class FeedTest {
     }
     assertThat(feed.after(0)).hasSize(Feed.MAX_ITEMS);
     assertThat(feed.after(0).getFirst().id()).isEqualTo(51);
-    // What was forgotten may be said again.
+    // An evicted event no longer counts as a duplicate.
     assertThat(feed.add(event(Kind.ELECTION, "n1", 0, "n1 asks"))).isTrue();
   }
 

@@ -101,7 +101,7 @@ final class KeyWatchTest {
             .build());
   }
 
-  /** What a client has when each message is taken as a whole, or lost. */
+  /** Records the state of a watch client that either receives each message whole or loses it. */
   private static final class Client implements KeyWatch.Listener {
     final List<String> seen = new ArrayList<>();
     Optional<WatchPosition> last = Optional.empty();

@@ -53,8 +53,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Real state machines without Raft, each on the node of its own number, and a router in front of
- * them. A test moves slots step by step. Group 1 begins with all slots.
+ * Real state machines without Raft behind a router, for tests that move slots step by step. Group N
+ * runs on node N, and group 1 initially owns all slots.
  */
 public final class MovingCluster implements NodeConnections {
   public static final long MILLI = 1_000_000L;
@@ -64,13 +64,13 @@ public final class MovingCluster implements NodeConnections {
   public final RouterEnvironment environment;
   public final Router router;
 
-  /** How long each group's requests and answers travel. */
+  /** The one-way network delay of each group. */
   final Map<Integer, Long> delaysNanos = new HashMap<>();
 
   /** Groups that refuse connections. */
   public final Set<Integer> down = new HashSet<>();
 
-  /** The share of commands whose answer is lost. */
+  /** The fraction of commands whose response is lost. */
   double lossRate;
 
   /** How long the router takes to learn of a new layout. */
@@ -137,12 +137,15 @@ public final class MovingCluster implements NodeConnections {
     environment.timer().after(layoutLagNanos, () -> router.learn(layout));
   }
 
-  /** Moves the key's slot at once. */
+  /** Runs all steps of moving the key's slot. */
   public void move(String key, int target) {
     steps(key, target).forEach(Runnable::run);
   }
 
-  /** Freeze and copy, decide, activate, release, trim. The third and fourth may change places. */
+  /**
+   * Returns the steps of a move: freeze and copy, decide, activate, release, trim. Activate and
+   * release may run in either order.
+   */
   public List<Runnable> steps(String key, int target) {
     int slot = slotOf(key);
     int source = ownerOf(key);

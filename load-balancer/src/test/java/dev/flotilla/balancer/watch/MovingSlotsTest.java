@@ -36,9 +36,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Writes, lists and watches while slots move between real state machines.
+ * Tests writes, scans and watches while slots move between real state machines.
  *
- * <p>{@code -Dflotilla.moves.seeds=1000} is the long form.
+ * <p>For a long run, set {@code -Dflotilla.moves.seeds=1000}.
  */
 final class MovingSlotsTest {
   private static final List<String> KEYS = List.of("k0", "k1", "k2", "k3", "k4", "k5");
@@ -329,7 +329,8 @@ final class MovingSlotsTest {
     Progress progress = Progress.start(RANGE);
     for (int i = 0; !progress.isDone(); i++) {
       CompletableFuture<Progress> step = deleteStep(progress);
-      // Each step meets the move of one of its keys a little later than the step before.
+      // Each step races with the migration of one of its keys, at a slightly later point than the
+      // previous step.
       pass(2L * i + 1);
       for (Runnable next : cluster.steps(KEYS.get(2 * i), 2)) {
         next.run();

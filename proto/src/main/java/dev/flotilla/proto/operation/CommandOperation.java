@@ -257,6 +257,8 @@ public enum CommandOperation implements Operation<Command> {
 
   private final String label;
   private final int level;
+
+  /** Whether the operation writes one key, by which it is routed. */
   private final boolean singleKey;
 
   CommandOperation(String label, int level, boolean singleKey) {

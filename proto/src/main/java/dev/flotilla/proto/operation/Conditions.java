@@ -10,7 +10,10 @@ public final class Conditions {
 
   private Conditions() {}
 
-  /** Returns the condition that the key exists with exactly this revision. */
+  /**
+   * Returns the condition that the key exists and its value was last written at this revision.
+   * Changes of only the expiry are ignored.
+   */
   public static Condition revisionIs(long revision) {
     return Condition.newBuilder().setRevisionIs(revision).build();
   }

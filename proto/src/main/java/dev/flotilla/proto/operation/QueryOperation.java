@@ -9,7 +9,8 @@ import java.util.List;
 
 /**
  * The metadata of each operation that a {@link Query} can carry: its name, the keys that it reads,
- * and its feature level (the cluster-wide version that it needs).
+ * and its feature level (the cluster-wide version that it needs). The flags of each {@link
+ * KeyRangeAccess} require read permission, but no write permission.
  */
 public enum QueryOperation implements Operation<Query> {
   GET("get", Levels.V0_1, true) {

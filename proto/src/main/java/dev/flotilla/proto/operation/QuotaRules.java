@@ -6,8 +6,9 @@ import dev.flotilla.proto.kv.v1.QuotaRule;
 
 /**
  * The rules of storage quotas that groups, balancers and the control plane must apply identically.
- * A measure is a way of counting usage: release 0.5's legacy sizes, exact sizes, or exact sizes of
- * volatile keys (keys with a TTL). A quota is overfull when its usage reaches 1.5 times its limit.
+ * A measure is a way of counting usage: legacy sizes (release 0.5's, which omit the entries of
+ * Redis streams with consumer groups), exact sizes, or exact sizes of volatile keys (keys with a
+ * TTL). A quota is overfull when its usage reaches 1.5 times its limit.
  */
 public final class QuotaRules {
   private QuotaRules() {}

@@ -16,7 +16,8 @@ public final class TxnLimits {
   public static final int MAX_PUBLIC_OPS = 1_000;
 
   /**
-   * The maximum number of operations in a transaction whose results are all stored in the session.
+   * The maximum number of operations in a transaction that stores all its results in the session,
+   * rather than only its outcome.
    */
   public static final int MAX_STORED_RESULTS = 1_024;
 
@@ -87,7 +88,7 @@ public final class TxnLimits {
 
   /**
    * The ballot of all large transactions. This is the lowest ballot, so a large transaction counts
-   * as the oldest, and a conflicting ordinary transaction must release its locks.
+   * as the oldest, and a conflicting transaction that is not large must release its locks.
    */
   public static final long LARGE_BALLOT = 1;
 

@@ -51,6 +51,12 @@ public final class KeyBytes {
     return ofRoot(root, Integer.MAX_VALUE);
   }
 
+  /**
+   * Returns the size of a root and its leaves.
+   *
+   * @param mainTrees the number of trees that precede the auxiliary ones: two for a sorted set, and
+   *     otherwise one
+   */
   private static long ofRoot(ByteString root, int mainTrees) {
     try {
       return root.size() + readLeafBytes(root.newCodedInput(), mainTrees);

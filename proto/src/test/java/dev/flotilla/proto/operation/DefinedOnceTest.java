@@ -13,11 +13,15 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * An operation stands in its message, its description and its execution, and all code between them
- * passes it on unseen. One operation is the sample, because its name is a rare word.
+ * Checks that only an operation's protobuf message, descriptor and implementation mention it; all
+ * code in between must handle it generically. Uses "touch" as the sample, because the word is
+ * otherwise rare.
  */
 final class DefinedOnceTest {
-  /** The protocols, the client's public classes and the simulator name operations by nature. */
+  /**
+   * The directories to search. Excludes the protocols, the client's public API and the simulator,
+   * which must name operations.
+   */
   private static final List<String> FOLDERS =
       List.of(
           "proto/src/main",

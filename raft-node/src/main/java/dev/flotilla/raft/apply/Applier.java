@@ -138,6 +138,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
       case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.blocking());
       case ApplierWork.Status status -> status(status.status(), status.future());
+      // Runs a caller's read-only function on the state machine.
       case ApplierWork.Inspect<?> visit -> visit.run(handle(visit.group()));
       case ApplierWork.Open open -> {
         handles.put(open.handle().group, open.handle());
@@ -542,6 +543,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     proposals.forEach(proposal -> refuse(proposal.calls()));
   }
 
+  /** Fails the calls. A command's outcome is reported as unknown ("in doubt"). */
   private void refuse(List<ClientCall> calls) {
     for (ClientCall call : calls) {
       replies.failInDoubt(

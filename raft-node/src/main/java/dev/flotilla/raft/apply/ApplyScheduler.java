@@ -273,7 +273,10 @@ final class ApplyScheduler {
       wakeUp = action;
     }
 
-    /** Runs at most one task. */
+    /**
+     * Runs at most one task, and returns the nanoseconds until the worker's thread should call
+     * again.
+     */
     @Override
     public long pass() {
       Task task;

@@ -61,6 +61,7 @@ final class ParallelAppliers implements ApplyExecutor {
   }
 
   private void open(ApplierWork.Open open) {
+    // The applier starts with an empty map of state machines.
     Applier applier = new Applier(clock, listener, metrics, new TreeMap<>());
     // The scheduler runs the queue and flushes the client replies. Registering returns the callback
     // with which the applier signals new work.
@@ -105,6 +106,7 @@ final class ParallelAppliers implements ApplyExecutor {
             });
   }
 
+  /** Flushes every state machine before the node stops, and then runs the callback. */
   private void drain(Runnable then) {
     List<Applier> all = List.copyOf(appliers.values());
     // This call counts as one more, so that a node without groups also completes.

@@ -98,6 +98,10 @@ public final class NodeAssembly implements NodeProvider {
     }
   }
 
+  /**
+   * Describes a replica of a group whose state fits in memory, and which {@link SavedStateMachine}
+   * saves as one file.
+   */
   private static ReplicaSpec spec(
       SimpleGroup group, Membership initialMembers, boolean bootstrap, NioDisk disk) {
     return new ReplicaSpec(

@@ -17,6 +17,7 @@ import java.util.List;
  * @param membershipTerm the term of the entry at that index; memberships are ordered by term, then
  *     by index
  * @param membershipSettled whether the membership is known to be committed and is not joint
+ * @param membershipStatus whether this replica is a member, is joining, or was replaced or removed
  * @param incarnation this replica's random id, which changes when the replica loses its data
  * @param unknownPeerMessages the number of messages since startup whose sender's incarnation
  *     differed from the one in the membership

@@ -136,7 +136,8 @@ final class Election {
     }
     leaderLost = true;
     shortTimeoutUntilNanos = replica.nowNanos + replica.options.electionTimeoutMaxNanos();
-    // Candidates that begin within a round trip of each other split the votes.
+    // leaderLostElectionNanos is the configured maximum of the shortened timeout. It is extended,
+    // because candidates that begin within a round trip of each other split the votes.
     long spread = replica.options.leaderLostElectionNanos() + maxVoterRttNanos();
     long wait = randomBetween(0, spread) + (deferCampaign ? spread : 0);
     deadlineNanos = Math.min(deadlineNanos, notBeforeLeaseEnd(replica.nowNanos + wait));

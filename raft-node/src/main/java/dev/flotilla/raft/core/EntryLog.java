@@ -23,7 +23,10 @@ final class EntryLog {
   private final LogReader stored;
   private final TermIndex terms;
   private final LogChain chain;
+
+  /** The newest entries: all that are not durable yet, and some that are. */
   private final UnstableLog cache;
+
   private final long maxCachedBytes;
 
   /** The position before the log's first entry. Never decreases. */

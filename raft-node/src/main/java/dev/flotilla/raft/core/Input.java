@@ -94,8 +94,8 @@ public sealed interface Input {
   /**
    * The connection to {@code peer} broke, or was missing when a message had to be sent.
    *
-   * @param deferCampaign whether to let other followers campaign first if the peer is the leader,
-   *     because this node's JVM is less warmed up
+   * @param deferCampaign whether to let other followers campaign first if the peer is the leader.
+   *     Set on a recently started node, which would be a slow leader until its JVM has warmed up
    */
   record PeerUnreachable(int peer, boolean deferCampaign) implements Input {
     public PeerUnreachable(int peer) {

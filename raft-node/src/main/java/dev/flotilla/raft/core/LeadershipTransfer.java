@@ -119,6 +119,7 @@ final class LeadershipTransfer {
     return replica.memberships.effective().voters().contains(node) ? followers.find(node) : null;
   }
 
+  /** Checks a follower's match index, and sends TimeoutNow once the target has caught up. */
   void onMatched(Progress progress) {
     if (progress.node == target && !awaitingLeader && !timeoutNowSent) {
       sendIfCaughtUp(progress);
@@ -145,6 +146,7 @@ final class LeadershipTransfer {
 
   void sendTimeoutNow(Progress progress) {
     leaseForfeitedTerm = replica.term();
+    // The message need not wait for a disk sync.
     replica.out.sendNow(
         new TimeoutNow(replica.self, progress.node, replica.term(), replica.log.lastIndex()));
   }

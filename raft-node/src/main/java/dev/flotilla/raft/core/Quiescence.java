@@ -78,8 +78,8 @@ final class Quiescence {
   }
 
   /**
-   * Called when a heartbeat is due. In an idle group, announces or starts a pause instead. Returns
-   * false if an ordinary heartbeat is needed.
+   * Called when a heartbeat is due. In an idle group, starts a pause or announces one with {@code
+   * rounds.send(true)}. Otherwise returns false, and the caller must send the heartbeat.
    *
    * @param settled whether no membership change or leadership transfer is in progress
    */

@@ -52,7 +52,7 @@ final class Quorum {
 
   /**
    * Returns whether all voters agree. Unlike in standard Raft, a new group's first election must be
-   * unanimous.
+   * unanimous, because a voter with an empty log may have lost its disk rather than be new.
    */
   boolean allMatch(IntPredicate agrees) {
     return count(incoming, agrees) == incoming.length && count(outgoing, agrees) == outgoing.length;

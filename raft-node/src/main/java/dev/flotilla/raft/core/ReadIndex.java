@@ -62,6 +62,12 @@ final class ReadIndex {
     this.transfer = transfer;
   }
 
+  /**
+   * Starts a read. The resulting {@link Effect.ReadReady} has the index to wait for, and the time
+   * by which the read must be served.
+   *
+   * @param lease whether the read may skip the round while the leader has a lease
+   */
   void read(long readId, boolean lease) {
     if (transfer.hasSentTimeoutNow()) {
       refuse(readId, Refusal.TRANSFERRING); // another leader may exist at any moment (hazard H7)

@@ -27,7 +27,11 @@ final class ReplicaState {
   final VoteState voteState;
   final EntryLog log;
   final MembershipHistory memberships;
+
+  /** The commit index and the applied index. */
   final Commitment commitment;
+
+  /** Emits the outputs of the current step, such as messages and log writes. */
   final Outbox out;
 
   /** The current role. Changed by {@link RoleChange} only. */

@@ -125,7 +125,8 @@ final class ReplicationPlan {
 
   /**
    * Compacts up to the requested index, but not beyond the entries that followers still need, or
-   * the announced index (the last that the node may apply).
+   * the announced index (the last that the node may apply, because it is committed and on the local
+   * disk).
    */
   void compactNow() {
     long index = Math.min(requestedIndex, replica.commitment.announcedIndex());

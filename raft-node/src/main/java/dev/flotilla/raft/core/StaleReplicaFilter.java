@@ -40,6 +40,7 @@ final class StaleReplicaFilter {
     if (progress != null) {
       progress.clearUnknownReplica();
       if (replica.memberships.effective().incarnationOf(node) == 0) {
+        // Resets the follower's replication progress if its incarnation has changed.
         followers.onUnregisteredMessage(node, incarnation);
       }
     }

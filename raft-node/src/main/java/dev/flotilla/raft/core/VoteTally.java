@@ -15,7 +15,13 @@ final class VoteTally {
   }
 
   private final Quorum quorum;
+
+  /**
+   * Whether the vote must be unanimous, as in a new group's first election. A majority with empty
+   * logs could otherwise consist of voters that have lost their disks.
+   */
   private final boolean requiresAllVoters;
+
   private final Set<Integer> granted = new HashSet<>();
   private final Set<Integer> refused = new HashSet<>();
 

@@ -8,6 +8,7 @@ public final class NoSpaceException extends StateStorageException {
   private static final long serialVersionUID = 1L;
 
   public NoSpaceException(String message, Throwable cause) {
+    // False means that the stored data is not damaged.
     super(message, false, cause);
   }
 }

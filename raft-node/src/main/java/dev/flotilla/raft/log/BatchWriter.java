@@ -16,9 +16,10 @@ import org.jspecify.annotations.Nullable;
  * segment as checksummed batches. Each segment begins with a checkpoint, which lists every group's
  * hard state, last index and base (the position just before its first entry).
  *
- * <p>A record's location is known as soon as it is buffered, because the batch is written at the
- * segment's end. Invariants: batches below {@code syncedBelow} are on disk; the buffer's position
- * is {@link LogFormat#BATCH_HEADER_BYTES} when no record is buffered.
+ * <p>A record's location (its segment's sequence number and its offset) is known as soon as it is
+ * buffered, because the batch is written at the segment's end. Invariants: batches below {@code
+ * syncedBelow} are on disk; the buffer's position is {@link LogFormat#BATCH_HEADER_BYTES} when no
+ * record is buffered.
  */
 final class BatchWriter {
   private static final int INITIAL_BUFFER_BYTES = 256 << 10;

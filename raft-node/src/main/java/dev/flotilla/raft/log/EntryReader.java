@@ -100,7 +100,8 @@ final class EntryReader {
     }
     byte[] payload = new byte[record.payloadLength()];
     record.payload().get(payload);
-    // In an entry's record, the dual-purpose field holds the timestamp.
+    // This field holds a timestamp in an entry's record, and a checksum in a record that sets the
+    // start of a group's log.
     return new Entry(index, record.term(), kind, record.timestampOrChecksum(), payload);
   }
 }

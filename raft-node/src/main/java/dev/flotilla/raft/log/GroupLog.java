@@ -47,7 +47,8 @@ public final class GroupLog implements LogReader {
 
   /**
    * Returns whether retaining the entry at {@code index} prevents the shared log from shrinking by
-   * {@code bytes}. The shared log shrinks only by deleting its oldest segment files.
+   * {@code bytes}. The shared log shrinks only by deleting its oldest segment files. An entry's
+   * location includes the sequence number of its segment.
    */
   public boolean blocksReclaim(long index, long bytes) {
     return log.blocksReclaim(LogPointer.sequence(state.entries().location(index)), bytes);

@@ -22,7 +22,9 @@ import org.jspecify.annotations.Nullable;
  * </pre>
  *
  * <p>The incarnation is the random id of the node's data directory. All batches with a number below
- * {@code syncedBelow} were durable before the batch was written.
+ * {@code syncedBelow} were durable before the batch was written. A record's type is a {@link
+ * RecordType}. If the record holds a Raft entry, its kind is the {@link EntryKind}. The log
+ * checksum is chained over a group's entries up to the record's index.
  */
 final class LogFormat {
   static final int VERSION = 3;

@@ -27,7 +27,10 @@ final class LogRecovery {
 
   private final Disk disk;
   private final String directory;
+
+  /** The node and data directory that every segment's header must name. */
   private final LogIdentity identity;
+
   private final LogReplay replay = new LogReplay();
   private final List<SegmentScanner> scanners = new ArrayList<>();
   private final List<Segment> retainedSegments = new ArrayList<>();
@@ -51,6 +54,10 @@ final class LogRecovery {
     this.identity = identity;
   }
 
+  /**
+   * A record with its segment's path. The location packs the segment's sequence number and the byte
+   * offset.
+   */
   record LocatedRecord(Record record, String path, long location) {}
 
   void run() throws IOException {

@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * Salvages the intact part of a damaged write-ahead log. Changes nothing before {@link
  * #replaceLog}.
  *
- * <p>A run is a series of batches without a gap that begins with a checkpoint (the summary of all
- * groups at the start of each segment). Damage ends a run; the next one begins with a later
- * segment. The end of a run is a state that the log really had at some time. So for each group:
+ * <p>The log is written in numbered, checksummed batches of records. A run is a series of batches
+ * without a gap that begins with a checkpoint (the summary of all groups at the start of each
+ * segment). Damage ends a run; the next one begins with a later segment. The end of a run is a
+ * state that the log really had at some time. So for each group:
  *
  * <ul>
  *   <li>If all its live entries are in a run that reaches the log's end, the group has lost

@@ -35,6 +35,7 @@ final class LogReplay {
   /**
    * Applies one record to the state.
    *
+   * @param location the record's segment number and byte offset, packed by {@link LogPointer}
    * @throws LogDamagedException when a valid record does not fit the state
    */
   void apply(Record record, String path, long location) throws LogDamagedException {

@@ -69,7 +69,10 @@ record Record(
         .order(ByteOrder.LITTLE_ENDIAN);
   }
 
-  /** Returns the base that a CREATE, COMPACT or RESET record carries. */
+  /**
+   * Returns the base that the record carries if its type is CREATE (a new log), COMPACT, or RESET
+   * (after a snapshot).
+   */
   SnapshotMeta base() {
     return new SnapshotMeta(
         index, term, (int) timestampOrChecksum, MembershipCodec.decode(payload()));

@@ -17,6 +17,7 @@ enum RecordType {
   COMPACT(4),
   /** Empties a group's log and sets a new base. */
   RESET(5),
+  /** Removes a group and its log. */
   REMOVE(6),
   /** First record of a segment; the index field counts the CHECKPOINT_GROUP records that follow. */
   CHECKPOINT(7),

@@ -21,7 +21,10 @@ final class SegmentAllocator {
 
   private final Disk disk;
   private final String directory;
+
+  /** The node and data directory that own the log, which each segment's header records. */
   private final LogIdentity identity;
+
   private final BackgroundWork background;
   private final AtomicReference<@Nullable IOException> failure = new AtomicReference<>();
 

@@ -40,11 +40,15 @@ sealed interface LoopEvent {
   record MemberChangeRequested(ChangeMembersRequest request, MemberChangeListener listener)
       implements LoopEvent {}
 
-  /** Requests that a replica be opened on this node. */
+  /**
+   * Requests that a replica be opened on this node. The result is false if the replica is already
+   * open, or is being opened or deleted.
+   */
   record OpenRequested(ReplicaSpec spec, CompletableFuture<Boolean> done) implements LoopEvent {}
 
   /**
-   * Requests the deletion of a replica.
+   * Requests the deletion of a replica. The result is false if there is no such replica, or it is
+   * being opened or deleted.
    *
    * @param incarnation the random id of the replica to delete, or 0 for whichever replica the node
    *     has
@@ -54,7 +58,8 @@ sealed interface LoopEvent {
 
   /**
    * Requests that a replica be bootstrapped from a seed: an initial state that was uploaded to the
-   * node, as in a restore.
+   * node, as in a restore. The result is false if the replica already has entries, or is being
+   * opened or deleted.
    */
   record SeedBootstrapRequested(ReplicaSpec spec, CompletableFuture<Boolean> done)
       implements LoopEvent {}

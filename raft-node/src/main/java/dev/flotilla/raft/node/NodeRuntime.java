@@ -110,6 +110,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     loop = new NodeLoop(context, queue, wal, replicas, incarnation, fatal);
     ingress = new ClientIngress(limits, replicas.acceptingGroups, env.clock(), queue, metrics);
     backup = new NodeBackup(context, queue, replicas.open);
+    // The exchange runs the snapshot transfers to and from peers.
     receiver = new NodeReceiver(options, queue, snapshots.exchange(), metrics);
   }
 
@@ -223,6 +224,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
         && metrics.groups().values().stream().allMatch(group -> group.leaderChanges.get() == 0);
   }
 
+  /**
+   * Deletes the group's replica if it has the given incarnation (random id), or regardless if that
+   * is 0.
+   */
   @Override
   public CompletableFuture<Boolean> deleteReplica(int group, long replicaIncarnation) {
     return enqueue(done -> new LoopEvent.DeleteRequested(group, replicaIncarnation, done));
@@ -297,6 +302,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     }
   }
 
+  /** Prepares for shutdown. The future completes when the node may stop, or at the timeout. */
   @Override
   public CompletableFuture<Void> drain(long timeoutMillis) {
     long deadlineNanos = env.clock().nanoTime() + timeoutMillis * NANOS_PER_MILLI;

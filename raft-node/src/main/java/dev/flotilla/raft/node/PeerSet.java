@@ -88,6 +88,11 @@ final class PeerSet {
     return needed.keySet();
   }
 
+  /**
+   * Returns the addresses of the needed nodes. A replica needs its contacts: the members in its
+   * last committed membership and in all later ones. A replica that is not itself a member needs
+   * every known node.
+   */
   private SortedMap<Integer, String> computeNeeded(Collection<Replica> replicas) {
     SortedMap<Integer, String> nodes = new TreeMap<>();
     for (Replica replica : replicas) {

@@ -10,7 +10,12 @@ import java.util.Arrays;
 final class RecentPercentile {
   private static final long ROTATION_NANOS = 30_000_000_000L;
 
+  /**
+   * The histogram of all durations so far, in which bucket n counts those from 2^n to 2^(n+1)
+   * nanoseconds.
+   */
   private final DurationStat stat;
+
   private long[] countsAtWindowStart = new long[DurationStat.BUCKETS];
   private long[] countsAtLastRotation = new long[DurationStat.BUCKETS];
   private long lastRotationNanos;

@@ -117,6 +117,8 @@ final class ReplicaSet {
     // Create the replica before handing the state machine to the applier, because the constructor
     // reads the state machine's position.
     Replica opened = new Replica(context, replica);
+    // The event loop visits only the replicas that have work (activeReplicas), and must learn of
+    // this one.
     open.put(group, opened);
     context.activeReplicas.reset(open.values());
     specs.put(group, spec);

@@ -96,6 +96,7 @@ final class StatusReport {
             .setMembershipTerm(core.membershipTerm())
             // Settled means committed and not joint.
             .setMembershipSettled(core.membershipSettled())
+            // Why the state machine cannot serve clients, or empty if it can.
             .setOutOfService(replica.outOfServiceReason().orElse(""))
             // Each group replicates a wall clock through its log, which can get ahead of the
             // voters' system clocks. It is read through "cuts", the replica's backup component.

@@ -57,6 +57,8 @@ public final class NodeRecovery {
   private final FatalHandler fatal;
   private final NodeMetrics metrics;
   private final NodeEvents events;
+
+  /** The node's limit on unanswered requests, against which each replica counts its own share. */
   private final InflightLimit inflightLimit;
 
   /** The number of replicas opened since startup. Confined to the node's event loop thread. */
@@ -107,6 +109,7 @@ public final class NodeRecovery {
             env.random().stream("identity"),
             DATA_DIRECTORIES);
     long incarnation = identity.identity().incarnation();
+    // Every log segment records its owner, so that a segment from another node or disk is detected.
     LogIdentity owner = new LogIdentity(options.node(), incarnation, identity.format());
     WalRecovery walRecovery = new WalRecovery(options, disk, env.random(), owner, specs);
     List<RecoveredReplica> recovered = new ArrayList<>();

@@ -302,7 +302,8 @@ final class WalRecovery {
       Membership initial = directory.isRejoining() ? Membership.EMPTY : spec.bootstrap();
       wal.create(group, new SnapshotMeta(0, 0, initial));
     } else if (spec.isNew() && wasNeverContacted(directory, wal.group(group).orElseThrow())) {
-      // The operator has declared that the group does not exist yet, so there is nothing to join.
+      // With isNew, the operator has declared that the group does not exist yet, so there is
+      // nothing to join.
       log.info("{}: was waiting to join, but the group is declared new", name(group));
       directory.clearRejoining();
       wal.remove(group);

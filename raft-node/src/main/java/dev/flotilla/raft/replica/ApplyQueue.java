@@ -40,6 +40,13 @@ final class ApplyQueue {
    */
   private static final int WINDOW_ENTRIES = 128;
 
+  /**
+   * Reads for which a quorum or the lease has confirmed this replica's leadership.
+   *
+   * @param index the entry that must be applied before the reads run
+   * @param leaseEndNanos the end of the leader's lease, before which the reads must complete, or
+   *     {@link Long#MAX_VALUE} if a quorum confirmed them
+   */
   private record ReadyRead(PendingReads.Batch batch, long index, long leaseEndNanos) {}
 
   /** A received snapshot that waits until its base is durable in the log. */

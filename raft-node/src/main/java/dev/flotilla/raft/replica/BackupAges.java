@@ -119,7 +119,9 @@ record BackupAges(
     return status.setLimitMillis(limit).setLate(!agesUnknown && limit > 0 && age > limit).build();
   }
 
+  /** Returns the age above which a target is overdue ("late"), or 0 if there is no limit. */
   private static long maxAgeMillis(TargetRecord target, boolean isNewest, long age) {
+    // The time between the last two backups, or 0 if all were taken within an hour of the first.
     long interval = target.getBackupIntervalMillis();
     if (target.getProgress().getContinuous()) {
       return SERVICE_LIMIT_MILLIS;

@@ -216,6 +216,8 @@ final class ClientRequests {
   /**
    * Passes the batched requests to the Raft core: one read for each kind of query, and log entries
    * for the commands.
+   *
+   * @param step feeds one input to the core
    */
   void submit(Consumer<Input> step) {
     if (!queries.isEmpty()) {

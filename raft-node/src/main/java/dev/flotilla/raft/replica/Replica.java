@@ -37,7 +37,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A replica of one group: feeds inputs to its {@link RaftCore} and carries out the effects.
- * Confined to the node's event loop, whose iterations are called passes.
+ * Confined to the node's event loop, whose iterations are called passes. Transfers move leadership.
  *
  * <p>An exception from the core stops only this replica (hazard H30 in docs/internals/hazards.md);
  * earlier effects stay valid, as after a crash. An exception from the log stops the node.

@@ -44,8 +44,8 @@ public final class ReplicaCompaction {
    * index}. A follower that receives a snapshot gets the estimated transfer time as extra time to
    * catch up.
    *
-   * @param snapshotBytes the size of the last snapshot, which includes data that the state's
-   *     logical size omits
+   * @param snapshotBytes the size of the last snapshot, which may exceed {@code stateSize()},
+   *     because that counts only the current keys and values
    */
   Input.Compact onFlushed(long index, long snapshotBytes) {
     long stateBytes = Math.max(replica.stateSize().bytes(), snapshotBytes);

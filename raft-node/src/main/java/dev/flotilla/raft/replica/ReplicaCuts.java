@@ -126,6 +126,7 @@ public final class ReplicaCuts {
     // leader's clock is behind it.
     Confirmation.Builder confirmed =
         verdict(end, Verdict.VERDICT_CONFIRMED).setGroupMillis(groupMillis());
+    // The checksum of the state machine's contents, once the log is applied up to the position.
     var hash = applyQueue.stateHashAt(end.getIndex());
     PendingConfirmation round =
         new PendingConfirmation(end, requests.nextId(), context.nowNanos + CONFIRM_TIMEOUT_NANOS);
@@ -182,6 +183,7 @@ public final class ReplicaCuts {
     if (!isLeaderInTermOf(round.end) || context.nowNanos - round.deadlineNanos >= 0) {
       return round.done.complete(false);
     }
+    // The entry must be both committed and on this node's disk.
     boolean proven = round.quorumAcked && applyQueue.durableCommitIndex() >= round.end.getIndex();
     return proven && round.done.complete(true);
   }

@@ -20,7 +20,10 @@ final class ReplicaEvents {
   private final NodeEvents events;
   private final String node;
   private final int group;
+
+  /** The group's name. */
   private final String name;
+
   private final LogThrottle roleThrottle = new LogThrottle();
 
   /**

@@ -89,7 +89,8 @@ final class ReplicaSender {
    * Cancels an announced heartbeat pause, because this leader stops while its node keeps running.
    * During a pause, followers accept node-to-node keep-alives in place of heartbeats, so they would
    * not notice until the pause ends (hazard H55). The last heartbeats are resent without the
-   * announcement, which does not need the Raft core and promises nothing new.
+   * announcement. That is safe without consulting the Raft core, because they repeat the same term,
+   * round and commit index.
    */
   void cancelHeartbeatPause() {
     for (Message.Heartbeat last : List.copyOf(pauseAnnouncements.values())) {

@@ -16,7 +16,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Starts one replica's leadership transfers, chooses their targets, and calls their completion
- * callbacks. Confined to the node's event loop thread.
+ * callbacks. Each peer's report, which is piggybacked on its messages, gives its uptime and whether
+ * its disk is low on space. Confined to the node's event loop thread.
  */
 public final class ReplicaTransfers {
   private static final Logger log = LoggerFactory.getLogger(ReplicaTransfers.class);

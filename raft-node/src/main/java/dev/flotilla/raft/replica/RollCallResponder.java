@@ -171,6 +171,7 @@ public final class RollCallResponder {
       return;
     }
     call.setReplyFields(reply.build());
+    // Long.MAX_VALUE means that the query does not depend on the end of a read lease.
     ApplierWork.Query query =
         new ApplierWork.Query(
             stateMachine.group,

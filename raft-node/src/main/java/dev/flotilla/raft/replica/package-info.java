@@ -13,8 +13,9 @@
  *   <li>The first election of a group that is listed in the cluster's configuration file needs all
  *       voters and an operator's {@code flotilla init}, because an empty disk may mean that data
  *       was lost.
- *   <li>The instruction to bootstrap a later group names the initial members by their incarnations.
- *       So it needs no {@code init}, and a wiped node cannot bootstrap the group a second time.
+ *   <li>The instruction to bootstrap a group that is added to a running cluster names the initial
+ *       members by their incarnations. So it needs no {@code init}, and a wiped node cannot
+ *       bootstrap the group a second time.
  *   <li>Messages from non-members are accepted only while there is no leader. The sender's commit
  *       index, snapshot and timestamp (which advances the clock by which keys expire) do not count
  *       until the log lists it as a member.

@@ -187,7 +187,11 @@ public final class ClientCall {
     return answered;
   }
 
-  /** Sends the reply unless one was sent before; returns whether it was sent. */
+  /**
+   * Sends the reply unless one was sent before; returns whether it was sent. A query's result is
+   * replaced by an error if the channel declines it ({@code offer}) because too many replies are
+   * unread.
+   */
   public boolean answer(Reply.Builder reply) {
     if (answered) {
       return false;

@@ -34,6 +34,7 @@ public final class CheckpointFiles {
   }
 
   private static SnapshotFile describe(DiskFile file, String name) throws IOException {
+    // False means that the bytes are only read, and not written back.
     ChecksumReader reader = new ChecksumReader(file, false);
     reader.advance(Long.MAX_VALUE);
     return reader.describe(name);

@@ -17,10 +17,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Receives one group's snapshot. The sender first offers the snapshot by sending its manifest. The
- * receiver then accepts only the next expected chunk, reports the next position to the sender,
- * verifies complete files, and finally renames the directory into place. When the store has a
- * snapshot at least as new, that one is verified instead and nothing is transferred. A stored
- * snapshot's base is the last log position that it covers.
+ * receiver then accepts only the next expected chunk, reports the next position (file and offset)
+ * to the sender, verifies complete files, and finally renames the directory into place. When the
+ * store has a snapshot at least as new, that one is verified instead and nothing is transferred. A
+ * stored snapshot's base is the last log position that it covers.
  */
 final class IncomingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(IncomingTransfer.class);

@@ -24,10 +24,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Sends one snapshot to one peer, starting with an offer that contains the manifest. The receiver
- * reports the next position it needs; the sender keeps a window of chunks in flight from there.
- * Lost messages, broken connections and restarts are handled alike: after a timeout the snapshot is
- * offered again under a new transfer id, and the reply says where to continue. A snapshot's base is
- * the last log position that it covers.
+ * reports the next position (file and offset) that it needs; the sender keeps a window of chunks in
+ * flight from there. Lost messages, broken connections and restarts are handled alike: after a
+ * timeout the snapshot is offered again under a new transfer id, and the reply says where to
+ * continue. A snapshot's base is the last log position that it covers.
  */
 final class OutgoingTransfer implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(OutgoingTransfer.class);
@@ -85,7 +85,10 @@ final class OutgoingTransfer implements AutoCloseable {
   private String failure = "";
 
   private long transferId;
+
+  /** The number of the receiver's latest progress report, by which outdated reports are ignored. */
   private long lastSequence;
+
   private Position acked = Position.START;
   private Position next = Position.START;
 

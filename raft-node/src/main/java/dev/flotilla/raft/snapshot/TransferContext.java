@@ -8,7 +8,8 @@ import dev.flotilla.raft.env.Transport;
 import java.util.function.LongSupplier;
 
 /**
- * The resources that all snapshot transfers of a node share.
+ * The resources that all snapshot transfers of a node share. Their messages are called bulk
+ * messages, and travel separately from Raft's.
  *
  * @param rateLimiter the rate limit of all outgoing transfers
  * @param backgroundBudget the node's time budget for background work, which snapshots share with

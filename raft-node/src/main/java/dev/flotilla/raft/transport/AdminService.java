@@ -51,6 +51,8 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final NodeLevel versionState;
   private final Supplier<List<String>> oldClients;
   private final HealthSource health;
+
+  /** Discovers the balancers and any supervisor process from their status requests. */
   private final RecentBalancers balancers = new RecentBalancers(System::nanoTime);
 
   AdminService(

@@ -41,7 +41,9 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   private final Network network;
   private final Map<ClientStream, RequestObserver> streams = new ConcurrentHashMap<>();
 
+  /** The embedding application's checks of requests, whose contents are opaque to Raft. */
   private final CallRules rules;
+
   private final HealthSource health;
 
   ClientService(
@@ -117,6 +119,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
 
   @Override
   public void layout(LayoutRequest request, StreamObserver<ClusterLayout> response) {
+    // With false, the replicas compute no hash of their state.
     node.status(false)
         .whenComplete((status, failure) -> {
           response.onNext(

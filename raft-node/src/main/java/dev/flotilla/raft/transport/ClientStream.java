@@ -59,6 +59,7 @@ final class ClientStream implements ClientChannel {
     }
   }
 
+  /** Like {@link #reply}, but returns false instead of exceeding the budget. */
   @Override
   public boolean offer(Reply reply) {
     if (!ended) {

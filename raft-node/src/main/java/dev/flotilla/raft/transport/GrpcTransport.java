@@ -81,7 +81,12 @@ public final class GrpcTransport implements Transport {
 
   // Guarded by this.
   private final Map<Integer, NodeAddress> dialTargets = new TreeMap<>();
+
+  /**
+   * The receiver and other objects that all peers' streams share, or null before {@link #start}.
+   */
   private PeerLink.@Nullable Shared linkContext;
+
   private boolean closed;
 
   public GrpcTransport(int self, long incarnation, String clusterId, Network network) {

@@ -23,6 +23,8 @@ import java.util.regex.Pattern;
  *
  * @param self this node's id
  * @param incarnation the random id of this node's data directory
+ * @param level this node's durable record of the feature level and the generation, which is 0
+ *     without a restore
  * @param removed a thread-safe map with the incarnations of the nodes that the cluster has removed,
  *     by node id
  */

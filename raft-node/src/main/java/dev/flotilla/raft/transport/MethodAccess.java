@@ -71,6 +71,7 @@ final class MethodAccess implements ServerInterceptor {
           allow(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),
           allow(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           allow(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
+          // RaiseFormat raises the format version of the node's data directory during an upgrade.
           allow(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),
           // A restore uploads a group's initial state (a seed). Seal completes the upload, and
           // Found bootstraps the replica from it.
@@ -134,6 +135,7 @@ final class MethodAccess implements ServerInterceptor {
    *
    * @param adminFromAnywhere whether callers without a certificate may change the node and its
    *     groups from other machines
+   * @param rules identifies the membership changes that the control plane has planned
    */
   MethodAccess(String cluster, boolean adminFromAnywhere, CallRules rules) {
     this.rules = rules;

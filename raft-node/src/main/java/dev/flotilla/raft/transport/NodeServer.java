@@ -74,6 +74,9 @@ public final class NodeServer implements AutoCloseable {
   /**
    * Starts a server that checks each request against {@code rules}, and also serves the given extra
    * services.
+   *
+   * @param health supplies the health report in the node's status, and receives balancers'
+   *     heartbeats
    */
   public static NodeServer start(
       NodeAddress listen,

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /**
- * A worker runs only when it was woken or its time has come. A turn that blocks is one that runs
- * the other workers from inside.
+ * Tests the scheduler on one thread. A worker runs only when it was woken or its deadline has
+ * passed. To simulate blocking, a group runs the other workers from within its own time slice.
  */
 final class ApplySchedulerTest {
   private static final long STEP_NANOS = MAX_WAIT_NANOS / 10;
@@ -52,7 +52,7 @@ final class ApplySchedulerTest {
     }
   }
 
-  /** Answers each request in its next turn. */
+  /** A fake group that replies to each request in its next time slice. */
   private final class Group implements ClientChannel {
     final ReplyOutbox replies = new ReplyOutbox();
     final Runnable signal = scheduler.register(this::turn, replies);

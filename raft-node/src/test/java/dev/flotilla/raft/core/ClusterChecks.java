@@ -5,13 +5,16 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * What an all-seeing observer checks after every event of a simulated group: the safety properties
- * of the thesis' figure 3.2 and those of reads and durability.
+ * The global invariants that are checked after every event in a simulated group: the safety
+ * properties in figure 3.2 of the Raft thesis, plus those of reads and durability.
  */
 final class ClusterChecks {
   record Position(long index, long term) {}
 
-  /** Of one replica: what took the place of a lost one knows nothing of its votes (H50). */
+  /**
+   * Includes the incarnation, because a replacement replica does not know its predecessor's votes
+   * (H50).
+   */
   record VoteKey(int voter, long incarnation, long term) {}
 
   private record Leader(int node, long incarnation) {}
@@ -36,7 +39,10 @@ final class ClusterChecks {
     return highestTerm;
   }
 
-  /** One leader per term, over all lives; and it holds everything committed in earlier terms. */
+  /**
+   * Election safety and leader completeness: each term has at most one leader, even across
+   * restarts, and the leader has every entry committed in earlier terms.
+   */
   void leads(SimNode node, CoreStatus status) {
     highestTerm = Math.max(highestTerm, status.term());
     Leader leader = new Leader(node.id, status.incarnation());
@@ -98,7 +104,10 @@ final class ClusterChecks {
     require(before == null || before == stateHash, "states differ after entry " + index);
   }
 
-  /** Whatever is committed anywhere may have been acknowledged to some client. */
+  /**
+   * Records the index that the read must see: any committed entry may have been acknowledged to a
+   * client.
+   */
   void readBegins(long readId) {
     readsStarted.put(readId, committedIndex());
   }

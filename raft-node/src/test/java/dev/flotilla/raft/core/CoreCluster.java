@@ -14,8 +14,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A group of cores in one thread, with a network and disks that misbehave as a seed says.
- * Everything is checked after every event; the same seed gives the same run.
+ * A single-threaded simulation of a group of Raft cores, with seeded network and disk faults.
+ * Invariants are checked after every event, and the same seed gives the same run.
  */
 final class CoreCluster {
   static final long MILLIS = 1_000_000L;
@@ -224,7 +224,10 @@ final class CoreCluster {
 
   private final ArrayDeque<Asked> asked = new ArrayDeque<>();
 
-  /** Changes that may be on their way to a node that is busy or paused. */
+  /**
+   * Returns the recently requested memberships, which a busy or paused node may not have processed
+   * yet.
+   */
   List<Membership> askedLately() {
     while (!asked.isEmpty() && now - asked.peek().at() > 5_000 * MILLIS) {
       asked.remove();
@@ -259,7 +262,7 @@ final class CoreCluster {
     return leader;
   }
 
-  /** Everything works again from here on: the group must, too, within {@code nanos}. */
+  /** Ends all faults and requires the group to recover within {@code nanos}. */
   void healAndRequireProgress(long nanos) {
     heal();
     network = new Network(0, 0, 2 * MILLIS, true);

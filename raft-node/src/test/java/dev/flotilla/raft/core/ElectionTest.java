@@ -284,7 +284,8 @@ class ElectionTest {
   }
 
   /**
-   * Heartbeats that leave in one pass share a message to each peer; all in one would be a burst.
+   * Heartbeats with the same phase share one message per peer. A single phase for all groups would
+   * cause bursts.
    */
   @Test
   void h29TheGroupsOfANodeShareAFewPhases() {

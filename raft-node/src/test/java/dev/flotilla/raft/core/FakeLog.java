@@ -3,13 +3,13 @@ package dev.flotilla.raft.core;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A log on a disk that never lies: what is written here is durable. */
+/** An in-memory Raft log that treats every write as immediately durable. */
 final class FakeLog implements LogReader {
   private SnapshotMeta base;
   private final List<Entry> entries = new ArrayList<>();
   HardState hardState = HardState.INITIAL;
 
-  /** How many reads went past the core's memory. */
+  /** The number of reads that the Raft core could not serve from its in-memory entries. */
   int reads;
 
   FakeLog(SnapshotMeta base) {
@@ -41,7 +41,7 @@ final class FakeLog implements LogReader {
 
   boolean holds(long index, long term) {
     if (index <= base.index()) {
-      return true; // covered by a state that held it; equality of states is checked elsewhere
+      return true; // covered by the snapshot; state equality is checked elsewhere
     }
     return index <= lastIndex() && termAt(index) == term;
   }

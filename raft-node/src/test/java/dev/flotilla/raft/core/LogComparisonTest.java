@@ -11,7 +11,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Logs with equal positions and other content: log matching is broken. */
+/**
+ * Tests violations of Raft's Log Matching property: entries with equal index and term but different
+ * content.
+ */
 final class LogComparisonTest {
   private static final int OTHER_CHAIN = 12_345;
 
@@ -44,7 +47,7 @@ final class LogComparisonTest {
         .isEmpty();
   }
 
-  /** A forged entry came before the true one, whose index and term it has. */
+  /** A forged entry arrived before the real entry with the same index and term. */
   @Test
   void aFollowerFindsOtherContentAmongTheEntriesItHas() {
     TestReplica follower = followerWith(entry(1, "a"), entry(2, "forged"));
@@ -125,7 +128,9 @@ final class LogComparisonTest {
         .contains(new Effect.LogDiffersFromQuorum(1));
   }
 
-  /** Only the leader of a term makes its entries, so a replica that has others is wrong. */
+  /**
+   * Only a term's leader creates that term's entries, so a replica with different ones is wrong.
+   */
   @Test
   void aLeaderNeverGivesUpEntriesOfItsOwnTerm() {
     TestReplica leader = TestReplica.leaderOfThree();
@@ -135,7 +140,10 @@ final class LogComparisonTest {
         .isEmpty();
   }
 
-  /** H19. If the leader stopped, the follower could win the election and keep them. */
+  /**
+   * H19: the leader must not stop, or the follower could win the election and keep the bogus
+   * entries.
+   */
   @Test
   void h19AnAnswerForEntriesThatTheLeaderNeverMadeDoesNotCount() {
     TestReplica leader = TestReplica.settledLeaderOfThree();

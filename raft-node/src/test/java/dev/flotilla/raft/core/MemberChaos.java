@@ -8,9 +8,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Members that come, go and lose their disks, within what a group promises to survive: of the
- * voters of every membership that somebody holds, and of those it may turn into, a majority remains
- * that has never lost anything since it was bound.
+ * Randomly adds and removes members and wipes their disks, within the group's fault tolerance. In
+ * every membership that any node holds, and in every membership that may follow from it, a majority
+ * of the voters has lost no data since their incarnations were registered.
  */
 final class MemberChaos {
   private static final int FOUNDERS = 3;
@@ -19,7 +19,7 @@ final class MemberChaos {
 
   private MemberChaos() {}
 
-  /** Asks a node for a random membership made from the one it knows. */
+  /** Requests a random change to the membership that the node knows. */
   static void change(CoreCluster cluster, SimNode node, SplittableRandom random) {
     if (!node.isUp()) {
       return;
@@ -61,7 +61,7 @@ final class MemberChaos {
     }
   }
 
-  /** Takes a random node's disk, if the others can do without it. */
+  /** Wipes a random node's disk, if the group can tolerate the loss. */
   static void wipe(CoreCluster cluster, SplittableRandom random) {
     SimNode victim = cluster.any();
     boolean bearable =
@@ -74,15 +74,14 @@ final class MemberChaos {
             .allMatch(target -> keepsMajority(cluster, target, victim.id));
     List<SimNode> others = cluster.all().stream().filter(node -> node != victim).toList();
     boolean initialised = others.stream().anyMatch(SimNode::knowsInitialised);
-    // Who is let in before the group is initialised has no configuration to come back to. And
-    // nobody says
-    // yet when one that lost its disk has everything again, so only one does.
+    // A node that is added before the group is initialized has no configuration to restart with. At
+    // that stage nothing signals that a wiped node has caught up, so wipe at most one.
     boolean another = others.stream().anyMatch(node -> node.identity().incarnation() > node.id);
     if (!bearable || (!initialised && (victim.id > FOUNDERS || another))) {
       return;
     }
-    // A founder that comes back empty takes the group for one that is yet to begin: before its
-    // initialisation it must, for all founders are needed; later it may, for it is not.
+    // A wiped initial member may restart with the bootstrap membership. Before the group is
+    // initialized it must, because all initial members are needed. Afterwards this is optional.
     boolean founds = victim.id <= FOUNDERS && (!initialised || random.nextBoolean());
     if (victim.isUp()) {
       victim.crash();
@@ -127,7 +126,8 @@ final class MemberChaos {
           long bound = membership.incarnationOf(id);
           if (identity.replacement()
               && cluster.node(id).membershipOnDisk().incarnationOf(id) != identity.incarnation()) {
-            return false; // does not know its place yet, and so keeps silent
+            // the replacement does not know yet that it is registered, so it does not vote
+            return false;
           }
           return bound == 0
               ? !membership.isInitialised() && !identity.replacement()

@@ -178,7 +178,10 @@ class MembershipChangeTest {
     assertThat(member.term()).isEqualTo(4);
   }
 
-  /** A node 1 that goes on with 2 and without 3 since entry 1, which it does not know committed. */
+  /**
+   * Returns node 1 after it has appended entry 1, which removes node 3 but is not yet known to be
+   * committed.
+   */
   private static TestReplica memberThatGoesOnWithout3() {
     TestReplica member = TestReplica.of(1, 1, 2, 3);
     member.receive(new AppendEntries(2, 1, 1, 0, 0, 0, 0, List.of(membership(1, voters(1, 2)))));
@@ -242,8 +245,8 @@ class MembershipChangeTest {
   }
 
   /**
-   * It had campaigned, hung in its disk while it was removed, and answers the heartbeats that wait
-   * for it. Found by the simulator.
+   * Node 3 campaigned, was removed while its disk hung, and then replies to its queued heartbeats.
+   * Found by the simulator.
    */
   @Test
   void h49AnAnswerOfARemovedReplicaInALaterTermDeposesNobody() {

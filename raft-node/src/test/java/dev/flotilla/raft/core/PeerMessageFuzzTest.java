@@ -14,8 +14,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
 /**
- * Messages that are nearly valid, from a member and from an outsider, for a leader and for a
- * follower. Members that contradict each other stop a replica; nobody else does.
+ * Sends fuzzed messages from a member and a non-member to a leader and a follower. A contradictory
+ * message from a member may stop a replica, but a message from a non-member must not.
  */
 @Isolated("the fuzzer reads System.out")
 final class PeerMessageFuzzTest {

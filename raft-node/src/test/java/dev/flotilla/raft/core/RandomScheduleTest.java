@@ -133,7 +133,7 @@ class RandomScheduleTest {
       } else if (pauses && die < 56) {
         cluster.any().pause(random.nextLong(1_500 * MILLIS));
       } else if (partitions && die < 64) {
-        // A connection breaks although both ends live.
+        // A connection breaks although both nodes are running.
         SimNode leader = target(cluster, random);
         for (SimNode node : cluster.all()) {
           if (random.nextBoolean()) {
@@ -149,7 +149,8 @@ class RandomScheduleTest {
   }
 
   /**
-   * Everything but entries: who may send those to a group without a leader is a matter of identity.
+   * Returns a random message from a non-member. The message never carries entries, because whether
+   * a leaderless group accepts those depends on the sender's identity.
    */
   private static Message ofAnOutsider(CoreCluster cluster, SplittableRandom random) {
     int from = 99;

@@ -64,7 +64,10 @@ class ReadIndexTest {
     assertThat(leader.take()).isEmpty();
   }
 
-  /** H8: after many rounds and few entries, an index is an index and a round a round. */
+  /**
+   * H8: uses many heartbeat rounds and few entries, so that confusing a round number with an index
+   * would show.
+   */
   @Test
   void h8AReadIsGivenTheCommitIndexAndNotTheNumberOfItsRound() {
     TestReplica leader = TestReplica.settledLeaderOfThree();
@@ -229,12 +232,12 @@ class ReadIndexTest {
   void h28AfterAPauseNoLeaseIsLeftAndQuorumIsJudgedByFreshAnswers() {
     TestReplica leader = leaseHolder();
     leader.pass(30_000);
-    // What waited: an answer from before the pause.
+    // A reply from before the pause was still queued.
     leader.receive(new HeartbeatReply(3, 1, 1, 1));
     assertThat(leader.role()).as("a pause alone deposes nobody").isEqualTo(Role.LEADER);
     assertThat(only(sent(leader.take()), Heartbeat.class).getFirst().round()).isEqualTo(2);
     assertThat(only(leader.step(new Input.Read(9, true)), ReadReady.class)).isEmpty();
-    // Old answers are no evidence: without a fresh one it steps down in time.
+    // Stale replies do not prove a quorum, so without a fresh one the leader must step down.
     long resumed = leader.now;
     while (leader.role() == Role.LEADER) {
       leader.tickAtDeadline();

@@ -22,8 +22,8 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 /**
- * H50: whom a group is bound to, and what becomes of the others. Node n's replica is n0, the one
- * that takes its place n1 (in decimal).
+ * H50: tests how a membership binds each node to one incarnation, and how other incarnations are
+ * treated. Node n's original incarnation is 10 * n, and its replacement is 10 * n + 1.
  */
 class ReplicaIdentityTest {
   private static final Membership INITIALISED = bound(Membership.ofVoters(Set.of(1, 2, 3)));
@@ -60,7 +60,9 @@ class ReplicaIdentityTest {
     candidate.receive(new VoteReply(3, 1, candidate.term(), true), 30);
   }
 
-  /** Found by the simulator: two founders without their disks began a group anew beside the old. */
+  /**
+   * Otherwise two initial voters that lost their disks could bootstrap a second copy of the group.
+   */
   @Test
   void h50AGroupIsBootstrappedByAllOfItsVotersOrNotAtAll() {
     TestReplica candidate =
@@ -87,7 +89,10 @@ class ReplicaIdentityTest {
         only(effects, Append.class).getLast().entries().getLast().payload());
   }
 
-  /** Time goes by in heartbeats, each answered by nodes as the given replicas; until an append. */
+  /**
+   * Runs up to {@code count} heartbeat rounds, with replies from the given incarnations. Returns
+   * the effects of the first tick that appends an entry, or an empty list.
+   */
   private static List<Effect> heartbeats(TestReplica leader, int count, long... replicas) {
     for (int i = 0; i < count; i++) {
       List<Effect> tick = leader.tickAtDeadline();
@@ -140,10 +145,7 @@ class ReplicaIdentityTest {
     assertThat(initialised.incarnationOf(5)).isZero();
   }
 
-  /**
-   * Found by a random schedule: initialised with two of three, the group stopped with the loss of
-   * one.
-   */
+  /** A group initialised with only two of its three voters would stop after losing one of them. */
   @Test
   void aGroupOfThreeIsNotInitialisedWithTwoUnlessANewcomerWaits() {
     TestReplica leader = replica(1, Membership.ofVoters(Set.of(1, 2, 3)), ReplicaIdentity.of(10));
@@ -233,11 +235,10 @@ class ReplicaIdentityTest {
     assertThat(damaged.status().membershipStatus()).isEqualTo(MembershipStatus.REPLACED);
   }
 
-  /** Found by a random schedule. */
   @Test
   void h50AHeartbeatForTheReplicaBeforeDoesNotMoveTheCommitIndex() {
     TestReplica fresh = replica(2, Membership.ofVoters(Set.of(1, 2, 3)), ReplicaIdentity.of(21));
-    fresh.append(3, 4, 0, 0, 0, 4, 4); // of a leader deposed since
+    fresh.append(3, 4, 0, 0, 0, 4, 4); // from a leader that is later deposed
     fresh.receive(new Heartbeat(1, 2, 5, 1, 2, 20, false), 10);
     assertThat(fresh.status().commitIndex()).isZero();
     fresh.receive(new Heartbeat(1, 2, 5, 2, 9, 20, false), 10);
@@ -275,7 +276,7 @@ class ReplicaIdentityTest {
     assertThat(promoted.member(3)).isEqualTo(new Member(3, 31, "", false, 0));
   }
 
-  /** Nothing is sent in a group without writes, so a follower may be probed for ever. */
+  /** A group without writes sends no appends, so a follower may stay in the probe state forever. */
   @Test
   void aLearnerThatHasEverythingIsPromotedThoughItsConnectionBrokeAndNobodyWrites() {
     TestReplica leader = leaderOfInitialisedGroup();
@@ -299,7 +300,7 @@ class ReplicaIdentityTest {
     assertThat(leader.status().membership()).isEqualTo(INITIALISED);
   }
 
-  /** What the leader knows of a follower, it knows of the replica that was there. */
+  /** The leader's recorded progress belongs to the follower's previous incarnation. */
   @Test
   void h50TheReplicaThatIsBoundAnewStartsFromNothing() {
     TestReplica leader = leaderOfInitialisedGroup();
@@ -321,7 +322,7 @@ class ReplicaIdentityTest {
     leader.step(new Input.ChangeMembership(5, 0, target));
     leader.sync();
     acknowledge(leader, 2, 20, 2);
-    acknowledge(leader, 4, 40, 1); // heard, so bound by entry 3; holds neither that nor entry 2
+    acknowledge(leader, 4, 40, 1); // now bound by entry 3, but lacks entries 2 and 3
     assertThat(proposed(heartbeats(leader, 3, 20, 30, 40)).incarnationOf(4)).isEqualTo(40);
     leader.sync();
     acknowledge(leader, 2, 20, 3);
@@ -365,7 +366,9 @@ class ReplicaIdentityTest {
     assertThat(joint.learnersNext()).isEmpty();
   }
 
-  /** H47: it answers although it has not heard of its promotion; and it knows who it is. */
+  /**
+   * H47: a learner with the registered incarnation votes even before it learns of its promotion.
+   */
   @Test
   void h47ALearnerVotesForACandidateThatKnowsOfItsPromotion() {
     Membership base = bound(new Membership(Set.of(1, 2), Set.of(), Set.of(3), Set.of()));

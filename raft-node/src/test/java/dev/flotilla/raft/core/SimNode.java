@@ -13,9 +13,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One simulated node: does for its core what the runtime does, with a disk whose sync takes time
- * and loses what was not synced when the node crashes. While a sync runs the node stands still, as
- * the real loop does.
+ * A simulated runtime for one Raft core. Syncing the disk takes time and blocks the node, as it
+ * blocks the real loop. A crash may lose unsynced writes.
  */
 final class SimNode {
 
@@ -63,8 +62,8 @@ final class SimNode {
   }
 
   /**
-   * The node has crashed and lost its disk. It comes back as another replica, either as if the
-   * group began only now or, told better, to join it.
+   * Erases a crashed node's disk. The new incarnation bootstraps the group again, or joins it if
+   * {@code bootstrap} is empty.
    */
   void wipe(Membership bootstrap) {
     require(core == null, "wiped while running");
@@ -83,7 +82,7 @@ final class SimNode {
     return identity;
   }
 
-  /** The membership in force by what is on disk. */
+  /** Returns the latest membership on disk. */
   Membership membershipOnDisk() {
     for (long i = disk.lastIndex(); i > disk.base().index(); i--) {
       if (disk.get(i).kind() == EntryKind.MEMBERSHIP) {
@@ -93,7 +92,7 @@ final class SimNode {
     return disk.base().membership();
   }
 
-  /** Whether the disk holds, committed, that members are bound to their replicas. */
+  /** Returns whether the disk has a committed membership that binds members to incarnations. */
   boolean knowsInitialised() {
     if (disk.base().membership().isInitialised()) {
       return true;
@@ -108,7 +107,7 @@ final class SimNode {
     return false;
   }
 
-  /** Whether the entry was stored by the replica a membership means. */
+  /** Returns whether incarnation {@code bound} (or any, if it is 0) has stored the entry. */
   boolean hasStored(long bound, long index, long term) {
     if (bound == 0) {
       return disks.values().stream().anyMatch(each -> each.holds(index, term));
@@ -163,9 +162,7 @@ final class SimNode {
     armTick();
   }
 
-  /**
-   * Loses everything but what was synced and, perhaps, a part of what was on its way to the disk.
-   */
+  /** Crashes the node. Only the synced writes and a random prefix of the others survive. */
   void crash() {
     core = null;
     life++;
@@ -202,7 +199,7 @@ final class SimNode {
     }
   }
 
-  /** An event of this life only. */
+  /** Wraps an action so that it is skipped if the node has crashed or restarted since. */
   private Runnable mine(Runnable action) {
     int scheduledIn = life;
     return () -> {
@@ -402,7 +399,10 @@ final class SimNode {
     }
   }
 
-  /** A message comes after the writes it depends on, else AFTER_DURABLE would not cover them. */
+  /**
+   * Checks that a message is emitted after the writes it depends on, which AFTER_DURABLE would
+   * otherwise not wait for.
+   */
   private void requireWritesBefore(Message message) {
     HardState emitted = disk.hardState;
     long end = disk.lastIndex();
@@ -427,7 +427,7 @@ final class SimNode {
     require(covered, "emitted ahead of its write: " + message);
   }
 
-  /** Nothing that needed the disk may leave before it is there (H10, H11, H13, H27). */
+  /** Sends a message after checking that the state it relies on is durable (H10, H11, H13, H27). */
   private void send(Message message) {
     HardState durable = disk.hardState;
     switch (message) {
@@ -443,9 +443,8 @@ final class SimNode {
       }
       case Message.AppendEntriesReply reply ->
           require(
-              // An answer may leave after a later leader's entries have replaced what it answers
-              // for, as if it had
-              // left in between.
+              // A later leader may have replaced the acknowledged entries. That is equivalent to
+              // the reply having been sent just before.
               !reply.success()
                   || durable.term() > reply.term()
                   || disk.lastIndex() >= reply.matchIndex(),
@@ -465,14 +464,12 @@ final class SimNode {
     cluster.send(message, identity.incarnation());
   }
 
-  /**
-   * The log of hard states is ordered: what was written once has been on disk, whatever followed.
-   */
+  /** Returns whether this hard state was ever durable, even if it has been superseded. */
   private boolean wasWritten(long term, int vote) {
     return writtenHardStates.contains(new HardState(term, vote));
   }
 
-  /** What a leader did by itself. */
+  /** Records coverage of the membership changes that a leader makes automatically. */
   private void markSteps(Membership next) {
     Membership before = effective;
     if (before == null || last.role() != Role.LEADER || !next.isJoint() || before.isJoint()) {
@@ -524,7 +521,7 @@ final class SimNode {
     submit(new Input.Applied(state.applied()));
   }
 
-  /** Makes the state durable and lets the log go up to there, or a part of it. */
+  /** Makes the state durable and compacts the log up to, or just before, the applied index. */
   void flushAndCompact() {
     if (core != null) {
       flushed = state;

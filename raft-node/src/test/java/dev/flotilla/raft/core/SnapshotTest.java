@@ -25,8 +25,8 @@ class SnapshotTest {
   private static final SnapshotMeta AT_TEN = new SnapshotMeta(10, 2, voters(1, 2, 3, 4));
 
   /**
-   * Leads {1,2,3}; entries 1..5 committed by node 2, log compacted to 5; node 3 answered the probe
-   * and has nothing.
+   * Returns a leader of {1,2,3} that has committed entries 1..5 with node 2 and compacted its log
+   * to index 5. Node 3 has acknowledged nothing.
    */
   private static TestReplica leaderWithALostFollower() {
     TestReplica leader = TestReplica.leaderOfThree();
@@ -233,8 +233,8 @@ class SnapshotTest {
   }
 
   /**
-   * A log that began anew after damage has lost the membership of its first place; a snapshot made
-   * there says so by naming nobody. Found by the simulator.
+   * A log that was reset after corruption has lost the membership at its base, so a snapshot taken
+   * there has an empty membership.
    */
   @Test
   void h40WhoInstallsASnapshotThatNamesNobodyOnlyFollowsUntilItsLogNamesSomebody() {

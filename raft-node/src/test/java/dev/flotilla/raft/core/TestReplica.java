@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
 
-/** One core under a test's hands: the test owns the clock, the disk and the peers. */
+/** A single Raft core whose clock, disk and peers are controlled by the test. */
 final class TestReplica {
   static final long MILLIS = 1_000_000L;
   static final RaftOptions OPTIONS = options(false);
@@ -64,7 +64,7 @@ final class TestReplica {
     return new TestReplica(self, FakeLog.ofVoters(voters), OPTIONS);
   }
 
-  /** Node 1 of {1,2,3}, which draws other random numbers than its like. */
+  /** Returns node 1 of {1,2,3} with the given random seed. */
   static TestReplica ofSeed(long seed) {
     return new TestReplica(1, FakeLog.ofVoters(1, 2, 3), OPTIONS, ReplicaIdentity.NONE, seed);
   }
@@ -80,7 +80,7 @@ final class TestReplica {
     return replica;
   }
 
-  /** The same, with the no-op committed and both followers in step. */
+  /** Like {@link #leaderOfThree()}, but with the no-op committed and both followers caught up. */
   static TestReplica settledLeaderOfThree() {
     return settledLeaderOfThree(OPTIONS);
   }
@@ -104,7 +104,7 @@ final class TestReplica {
         now);
   }
 
-  /** Comes back with what was synced. */
+  /** Restarts the core from the disk, discarding unsynced writes. */
   void restart(long applied) {
     unsynced.clear();
     effects = new ArrayList<>();
@@ -143,7 +143,7 @@ final class TestReplica {
     now += millis * MILLIS;
   }
 
-  /** Lets time go to the next deadline and ticks. */
+  /** Advances the clock to the next deadline and ticks. */
   List<Effect> tickAtDeadline() {
     now = Math.max(now, core.nextDeadlineNanos());
     return tick();
@@ -162,7 +162,7 @@ final class TestReplica {
     unsynced.clear();
   }
 
-  /** Everything emitted is on disk, and the core is told. */
+  /** Makes all pending writes durable and notifies the core. */
   List<Effect> sync() {
     write();
     List<Effect> emitted = new ArrayList<>(step(new Input.HardStateDurable(disk.hardState)));

@@ -15,11 +15,11 @@ import java.util.TreeSet;
 import java.util.stream.Collectors;
 
 /**
- * Runs the steps of a script on the cores of one group and writes down everything that happens.
+ * Runs the steps of a script on the Raft cores of one group and records everything that happens.
  *
- * <p>Messages wait until a {@code deliver} step; each stands in the transcript where it arrives,
- * with its effects on the receiver below. Disks are immediate, and entries are applied as soon as
- * they are committed.
+ * <p>Messages are queued until a {@code deliver} step. Each appears in the transcript on arrival,
+ * followed by its effects on the receiver. Disk writes complete immediately, and entries are
+ * applied as soon as they are committed.
  */
 final class Transcript {
   private static final long MILLIS = 1_000_000L;
@@ -118,7 +118,9 @@ final class Transcript {
         .collect(Collectors.toCollection(TreeSet::new));
   }
 
-  /** Between two nodes, or between one and all others. */
+  /**
+   * Returns the links between the two named nodes, or between the one named node and all others.
+   */
   private List<Link> links(String... words) {
     List<Link> links = new ArrayList<>();
     int one = id(words[1]);
@@ -183,7 +185,7 @@ final class Transcript {
     step(from, new Input.SnapshotSent(to.id, true, base.index()));
   }
 
-  /** Time passes on all nodes; each does its work when it is due. */
+  /** Advances time, and ticks each node when its deadline is reached. */
   private void pass(long nanos) {
     long end = nowNanos + nanos;
     while (true) {
@@ -224,7 +226,7 @@ final class Transcript {
     }
   }
 
-  /** Heartbeats without an effect would hide everything else. */
+  /** Heartbeats without an effect are omitted, because they would flood the transcript. */
   private static boolean isRoutine(Message message) {
     return message instanceof Message.Heartbeat || message instanceof Message.HeartbeatReply;
   }

@@ -12,10 +12,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Raft's situations as text: {@code src/test/resources/transcripts}. A line that begins with {@code
- * >} is a step, the lines below it are everything that follows from it.
+ * Golden-file tests of Raft scenarios in {@code src/test/resources/transcripts}. A line that begins
+ * with {@code >} is a step, and the lines below it are its effects.
  *
- * <p>After a change that is meant to alter them, write them anew and read the difference:
+ * <p>After an intended change of behavior, regenerate the files and review the diff:
  *
  * <pre>mvn test -pl raft-node -am -Dtest=TranscriptTest -Dsurefire.failIfNoSpecifiedTests=false
  * -Dtranscripts.write=true</pre>

@@ -14,7 +14,7 @@ import dev.flotilla.raft.core.Message.VoteRequest;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a node outside the group sends does no harm to it. */
+/** Tests that messages from a non-member cannot harm the group. */
 class UnknownNodeTest {
   private static final int OUTSIDER = 99;
 

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.stream.Collectors;
 
-/** Messages, effects and entries in words, for {@link Transcript}. A position is index/term. */
+/**
+ * Formats messages, effects and entries as text for {@link Transcript}. A log position is written
+ * as index/term.
+ */
 final class Wording {
   private Wording() {}
 
@@ -79,7 +82,7 @@ final class Wording {
     };
   }
 
-  /** Empty for what the transcript tells in another place. */
+  /** Describes an effect, or returns "" for effects that the transcript shows elsewhere. */
   static String of(Effect effect) {
     return switch (effect) {
       case Effect.Append e -> "writes " + of(e.entries());

@@ -31,8 +31,8 @@ final class DirectoryLockTest {
   }
 
   /**
-   * The kernel drops a process's lock when it closes any channel on the file: a refused try must
-   * not.
+   * The kernel releases a process's lock when it closes any channel on the file, so a failed
+   * attempt must not close one.
    */
   @Test
   void aRefusedAttemptDoesNotOpenTheFolderToOtherProcesses() throws Exception {
@@ -64,7 +64,7 @@ final class DirectoryLockTest {
     }
   }
 
-  /** Tries to take the lock, and says what came of it. */
+  /** Tries to acquire the lock and prints the outcome. */
   static final class OtherProcess {
     public static void main(String[] arguments) throws IOException {
       try (DirectoryLock lock = DirectoryLock.acquire(Path.of(arguments[0]))) {

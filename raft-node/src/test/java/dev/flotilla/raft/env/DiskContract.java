@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Test;
 
-/** What every disk does, real or simulated. */
+/** Contract tests for every {@code Disk} implementation, real or simulated. */
 abstract class DiskContract {
   abstract Disk disk() throws IOException;
 

@@ -12,7 +12,10 @@ import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** H50: a folder says whose it is, and a replaced one cannot pass for its predecessor. */
+/**
+ * H50: a data directory records its owner, and a replacement directory cannot be mistaken for the
+ * original.
+ */
 @Isolated("the fuzzer reads System.out")
 final class NodeIdentityFileTest {
   private final SimulatedDisk disk = new SimulatedDisk();

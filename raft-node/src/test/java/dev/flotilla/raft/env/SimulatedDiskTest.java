@@ -31,7 +31,7 @@ final class SimulatedDiskTest extends DiskContract {
     assertThat(disk.content("a")).asString().isEqualTo("unsynced");
   }
 
-  /** H33: the bytes of a file are worth nothing without its name. */
+  /** H33: syncing a file does not make its directory entry durable. */
   @Test
   void aSyncedFileInAnUnsyncedFolderMayVanish() throws IOException {
     int vanished = 0;
@@ -100,7 +100,8 @@ final class SimulatedDiskTest extends DiskContract {
   }
 
   /**
-   * H32: after a failed fsync the kernel believes its pages clean; only writing them again helps.
+   * H32: after a failed fsync the kernel marks the pages clean, so they must be rewritten to become
+   * durable.
    */
   @Test
   void aFailedSyncLosesThePagesAlthoughTheyCanBeRead() throws IOException {
@@ -157,7 +158,10 @@ final class SimulatedDiskTest extends DiskContract {
     assertThat(disk.content("a")).asString().isEqualTo("ac");
   }
 
-  /** The cache hides a lost write until it is evicted; the rest of the file is where it belongs. */
+  /**
+   * The page cache hides a lost write until eviction. The file's other sectors are written
+   * correctly.
+   */
   @Test
   void aLostWriteLeavesTheOldSectorOnThePlatter() throws IOException {
     writeSynced(disk, "a", "o".repeat(1024));
@@ -235,7 +239,7 @@ final class SimulatedDiskTest extends DiskContract {
     assertThat(disk.content("a")).asString().isEqualTo("o".repeat(512) + "n".repeat(512));
   }
 
-  /** A power loss in the middle of a sync decides about each sector, as any power loss. */
+  /** A power loss during a sync affects each sector independently, like any other power loss. */
   @Test
   void aPowerLossDuringASyncMayLeaveHalfOfIt() throws IOException {
     Set<String> outcomes = new HashSet<>();
@@ -300,7 +304,6 @@ final class SimulatedDiskTest extends DiskContract {
     assertThat(disk.usableBytes()).isEqualTo(890);
   }
 
-  /** An image is a picture: neither disk sees what the other does later. */
   @Test
   void anImageSharesNothingWithItsDisk() throws IOException {
     writeSynced(disk, "a", "x".repeat(700));
@@ -319,7 +322,7 @@ final class SimulatedDiskTest extends DiskContract {
     assertThat(image.content("a")).isEqualTo(image.durableContent("a"));
   }
 
-  /** A plain model, byte by byte, against the sectors that are shared and copied. */
+  /** Compares the copy-on-write sectors with a plain byte array. */
   @Test
   void randomWorkOnAFileMatchesAPlainModel() throws IOException {
     for (int seed = 0; seed < 60; seed++) {

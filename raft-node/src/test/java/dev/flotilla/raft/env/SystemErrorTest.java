@@ -14,7 +14,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The C library reads its language once, so the errors happen in a process of their own. */
+/**
+ * Tests localized system errors. The C library reads its locale only once, so the errors are
+ * triggered in a child process.
+ */
 @EnabledOnOs(OS.LINUX)
 final class SystemErrorTest {
   @Test

@@ -5,7 +5,7 @@ import dev.flotilla.raft.env.DiskFile;
 import java.io.IOException;
 import java.util.List;
 
-/** A disk whose user forgot to sync folders. */
+/** A disk that ignores directory syncs, to simulate code that omits them. */
 final class ForgetfulDisk implements Disk {
   private final Disk disk;
 
@@ -15,7 +15,7 @@ final class ForgetfulDisk implements Disk {
 
   @Override
   public void syncDirectory(String directory) {
-    // Forgotten.
+    // Deliberately skipped.
   }
 
   @Override

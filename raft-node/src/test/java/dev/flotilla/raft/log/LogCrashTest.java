@@ -20,16 +20,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Random work on a log over a disk that dies at random moments: power loss, killed processes,
- * failing fsyncs, in the middle of recovery too. After each death the log must be in the state
- * synced last, or in one that it went through later (H11, H13, H27, H32, H34, H39).
+ * Runs random WAL operations with power losses, process kills and fsync failures at random points,
+ * including during recovery. After each crash, the log must be in its last synced state or a later
+ * one that it passed through (H11, H13, H27, H32, H34, H39).
  */
 final class LogCrashTest {
   private static final int GROUPS = 3;
   private static final int STEPS = 400;
   private static final int SEEDS = 120;
 
-  /** Not an exception that anybody handles: the machine is gone. */
+  /**
+   * A simulated power loss. Extends {@code Error} so that the code under test does not handle it.
+   */
   private static final class PowerLoss extends Error {
     private static final long serialVersionUID = 1L;
   }
@@ -43,8 +45,8 @@ final class LogCrashTest {
   }
 
   /**
-   * Batches begin at sector boundaries, so a sector lost while it is written takes nothing
-   * acknowledged.
+   * Batches start at sector boundaries, so losing a sector during its write destroys no
+   * acknowledged data.
    */
   @Test
   void sectorsThatAreLostWholeTakeNothingSyncedWithThem() throws IOException {
@@ -53,7 +55,9 @@ final class LogCrashTest {
     }
   }
 
-  /** A kill keeps what was written and loses the buffer, so it would leave half a checkpoint. */
+  /**
+   * A kill preserves written data but loses the write buffer, so it could leave half a checkpoint.
+   */
   @Test
   void aCheckpointThatIsLargerThanTheBufferSurvivesAKill() throws IOException {
     int groups = 30;
@@ -92,7 +96,7 @@ final class LogCrashTest {
     }
   }
 
-  /** H33: a log on a disk that forgets to sync folders is caught by this very test. */
+  /** H33: verifies that this test detects missing directory fsyncs. */
   @Test
   void aForgottenFolderSyncWouldBeNoticed() {
     int noticed = 0;
@@ -147,7 +151,7 @@ final class LogCrashTest {
       return LogModel.of(log).toString();
     }
 
-    /** One of the next operations of the disk will be the last one, or an fsync fails. */
+    /** Schedules a power loss or an fsync failure for one of the next disk operations. */
     private void scheduleDeath() {
       int[] left = {random.nextInt(random.nextBoolean() ? 10 : 60)};
       boolean failSync = random.nextInt(4) == 0;

@@ -28,12 +28,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 import org.slf4j.LoggerFactory;
 
-/** H34: a torn tail is cut, damage is refused, and the two are not taken for each other. */
+/** H34: recovery truncates a torn tail, rejects corruption, and never confuses the two. */
 @Isolated("configures logging")
 final class LogDamageTest {
   private static final String FIRST = "wal/0000000000000001.wal";
 
-  /** Where the batch of the first sync stands: the opening batch is one sector long. */
+  /** The file offset of the first synced batch, after the one-sector opening batch. */
   private static final int FIRST_SYNC = 1024;
 
   private SimulatedDisk disk;
@@ -114,7 +114,7 @@ final class LogDamageTest {
     }
   }
 
-  /** The segment written to last; a prepared one may stand behind it. */
+  /** Returns the most recently written segment, ignoring a preallocated one after it. */
   private String lastWithBatches() throws IOException {
     String last = FIRST;
     for (String name : disk.list("wal")) {
@@ -152,8 +152,8 @@ final class LogDamageTest {
   }
 
   /**
-   * Within a sync the disk may write later sectors and not earlier ones. What follows the hole was
-   * written by the same sync, so nobody was told of any of it.
+   * Within one sync, the disk may persist later sectors but not earlier ones. The data after the
+   * hole belongs to the same sync, so none of it was acknowledged.
    */
   @Test
   void aHoleWithinTheLastSyncIsATornTail() throws IOException {
@@ -182,8 +182,8 @@ final class LogDamageTest {
   }
 
   /**
-   * Everything but the last sync must come back, or the log must be refused; no flipped bit may
-   * pass.
+   * After any bit flip, recovery must either return everything before the last sync or reject the
+   * log.
    */
   @Test
   void everyFlippedBitIsRefusedOrHarmless() throws IOException {
@@ -242,7 +242,7 @@ final class LogDamageTest {
         .hasMessageContaining("the file holds segment 2");
   }
 
-  /** A write that was acknowledged by the disk and went nowhere, or somewhere else. */
+  /** Simulates a lost or misdirected write. */
   @Test
   void aStaleBatchInPlaceOfALaterOneIsRefused() throws IOException {
     log.create(1, base(0, 0));
@@ -255,7 +255,9 @@ final class LogDamageTest {
     assertThatThrownBy(() -> Logs.open(disk)).isInstanceOf(LogDamagedException.class);
   }
 
-  /** Valid by itself, in the right place, with the right number: and not what was written there. */
+  /**
+   * The substituted batch has a valid checksum, position and number, but comes from another log.
+   */
   @Test
   void aBatchOfAnotherHistoryIsRefused() throws IOException {
     SimulatedDisk other = new SimulatedDisk();

@@ -16,7 +16,7 @@ import java.io.UncheckedIOException;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Disks that fail under a log. */
+/** Tests the WAL on a failing disk. */
 final class LogFailureTest {
   private SimulatedDisk disk;
   private WriteAheadLog log;
@@ -78,8 +78,8 @@ final class LogFailureTest {
   }
 
   /**
-   * H32, one step further: the process ends as it must, the next one reads what the kernel still
-   * has in its cache, and believes it. It must not be lost afterwards.
+   * H32: after a failed fsync ends the process, the next process reads the unsynced data from the
+   * page cache. Data recovered that way must survive a later power loss.
    */
   @Test
   void whatANewProcessReadsFromTheCacheIsDurableBeforeItIsBelieved() throws IOException {
@@ -185,7 +185,9 @@ final class LogFailureTest {
     log.close();
   }
 
-  /** The disk fills while the reserve is being made: the reserve must be made again later. */
+  /**
+   * If the disk fills while the reserve file is being created, the file must be recreated later.
+   */
   @Test
   void aReserveReleasedWhileItIsMadeIsMadeAgain() throws IOException {
     SimulatedDisk small = new SimulatedDisk();

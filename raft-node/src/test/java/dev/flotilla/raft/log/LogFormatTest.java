@@ -12,7 +12,7 @@ import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The bytes on disk are a format: a later version has to read what this one wrote. */
+/** Pins the WAL's on-disk format, which later versions must be able to read. */
 final class LogFormatTest {
   @Test
   void theBytesOfAKnownLogNeverChange() throws IOException {

@@ -18,7 +18,7 @@ import java.util.Optional;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** H34: files that are nearly what was written are refused, or hold what was there once. */
+/** H34: a slightly corrupted file is either rejected or yields a state that was once written. */
 @Isolated("the fuzzer reads System.out")
 final class LogFuzzTest {
   private final SimulatedDisk disk = new SimulatedDisk();
@@ -31,7 +31,7 @@ final class LogFuzzTest {
     fuzz("last log segment", names.getLast(), states);
   }
 
-  /** What follows it was acknowledged later, so nothing of it may be missing. */
+  /** Later segments hold acknowledged entries, so recovery must not drop any part of this one. */
   @Test
   void anEarlierSegment() throws IOException {
     write();

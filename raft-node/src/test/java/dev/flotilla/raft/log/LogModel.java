@@ -9,11 +9,11 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * The simplest thing a log can be compared with: the states it went through, record by record, and
- * which of them was synced last. After a crash the log must be in that state or in a later one.
+ * A reference model of the WAL: the state after each record since the last sync. After a crash, the
+ * real log must be in the last synced state or a later one.
  */
 final class LogModel {
-  /** One group in one state; never changed. */
+  /** The immutable state of one group's log. */
   record Group(SnapshotMeta base, HardState hardState, List<String> entries) {
     long lastIndex() {
       return base.index() + entries.size();
@@ -84,7 +84,7 @@ final class LogModel {
     history.add(latest);
   }
 
-  /** The log was found in this state: it is the only one from now on. Fails when it cannot be. */
+  /** Asserts that the recovered state is one of the possible states, and discards the others. */
   void recoveredTo(Map<Integer, Group> found) {
     if (!history.contains(found)) {
       throw new AssertionError(

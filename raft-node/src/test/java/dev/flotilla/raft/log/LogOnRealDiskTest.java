@@ -47,7 +47,10 @@ final class LogOnRealDiskTest {
     }
   }
 
-  /** A background that is late must not make the log lose its way, only grow the active segment. */
+  /**
+   * If the background work is delayed, the log must stay correct and keep growing the active
+   * segment.
+   */
   @Test
   void goesOnInTheSameSegmentWhileTheNextOneIsNotReady() throws IOException {
     List<Runnable> late = new ArrayList<>();

@@ -22,11 +22,11 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * H34, H35: what is kept of a damaged log. Whatever is damaged, a group is either found whole, or
- * it is said that it may not be; it is never silently shorter.
+ * H34, H35: tests the repair of a damaged log. After any damage, each group is either intact or
+ * reported as possibly incomplete, and never silently truncated.
  */
 final class LogRepairTest {
-  /** Not an exception that anybody handles: the machine is gone. */
+  /** Simulates a power failure. It is an Error so that the code under test does not handle it. */
   private static final class PowerLoss extends Error {
     private static final long serialVersionUID = 1L;
   }
@@ -73,7 +73,7 @@ final class LogRepairTest {
     past.addAll(complete.values());
   }
 
-  /** The log is at rest for a while, and then the node is down. */
+  /** Seals and syncs the log, as after an idle period, and then kills the node. */
   private void rest() throws IOException {
     log.seal();
     for (String name : disk.list("wal")) {
@@ -220,8 +220,8 @@ final class LogRepairTest {
   }
 
   /**
-   * The last sync before a rest is proven like every other: H34's gap is only as long as the log is
-   * busy.
+   * Sealing an idle log proves that its last sync completed, so damage can be mistaken for a torn
+   * tail (H34) only while the log is busy.
    */
   @Test
   void aSealedLogHasNoTailThatDamageCouldPassFor() throws IOException {

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 
-/** What the tests of the log write, and how they open it. */
+/** Test data and factory methods for the WAL tests. */
 final class Logs {
   static final LogIdentity IDENTITY = new LogIdentity(1, 0xabcdefL);
   static final String DIRECTORY = "wal";
@@ -48,7 +48,7 @@ final class Logs {
     return entries;
   }
 
-  /** Everything the group holds, one line an entry. */
+  /** Describes every entry in the group's log, one string per entry. */
   static List<String> all(GroupLog log) {
     return log.lastIndex() == log.base().index()
         ? List.of()

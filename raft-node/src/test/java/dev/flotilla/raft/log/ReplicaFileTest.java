@@ -9,13 +9,18 @@ import java.io.IOException;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Term, vote and identity in two copies: what of them survives what. */
+/**
+ * Tests that a replica's term, vote and identity, stored in two copies, survive crashes and
+ * corruption.
+ */
 final class ReplicaFileTest {
   private static final String FOLDER = "groups/g3";
   private static final String A = FOLDER + "/replica-a";
   private static final String B = FOLDER + "/replica-b";
 
-  /** Not an exception that anybody handles: the machine is gone. */
+  /**
+   * A simulated power loss. Extends {@code Error} so that the code under test does not handle it.
+   */
   private static final class PowerLoss extends Error {
     private static final long serialVersionUID = 1L;
   }
@@ -55,7 +60,7 @@ final class ReplicaFileTest {
     assertThat(reopened(disk)).isEqualTo(new ReplicaRecord(78, false, new HardState(6, 2)));
   }
 
-  /** H10, H11: a vote that was told is on disk; one copy is enough to know it. */
+  /** H10, H11: a granted vote is durable, and either copy is enough to recover it. */
   @Test
   void anyFlippedBitInOneCopyIsRepairedFromTheOther() throws IOException {
     create().saveHardState(new HardState(9, 3));
@@ -105,7 +110,7 @@ final class ReplicaFileTest {
         .isInstanceOf(ReplicaDamagedException.class);
   }
 
-  /** The power fails at every operation in turn: what was returned from holds, and nothing odd. */
+  /** Injects a power loss at a random disk operation. Every completed save must survive. */
   @Test
   void aPowerLossInTheMiddleLeavesTheOldRecordOrTheNew() throws IOException {
     for (long seed = 0; seed < 200; seed++) {

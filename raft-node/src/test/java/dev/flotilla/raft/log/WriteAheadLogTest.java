@@ -31,7 +31,7 @@ final class WriteAheadLogTest {
     log = Logs.open(disk);
   }
 
-  /** What a power loss that keeps nothing unsynced leaves. */
+  /** Simulates a power loss that discards all unsynced data, and reopens the log. */
   private void crash() throws IOException {
     disk.crashLosingAllUnsynced();
     log = Logs.open(disk);
@@ -257,7 +257,7 @@ final class WriteAheadLogTest {
     assertThat(group(2).lastIndex()).isEqualTo(1);
   }
 
-  /** H53: a slow group must be found when it holds everybody's log. */
+  /** H53: a slow group that blocks truncation of the shared log must be identified. */
   @Test
   void theGroupThatHoldsTheOldestSegmentIsNamed() throws IOException {
     GroupLog slow = log.create(7, base(0, 0));
@@ -294,7 +294,7 @@ final class WriteAheadLogTest {
     }
   }
 
-  /** H58: a group's end leaves nothing behind. */
+  /** H58: removing a group leaks nothing. */
   @Test
   void creatingAndRemovingGroupsDoesNotGrowTheLog() throws IOException {
     for (int group = 1; group <= 10_000; group++) {

@@ -34,7 +34,7 @@ final class ApplyWindowTest {
     }
   }
 
-  /** H52: a tick has a few bytes, but its sweep reads and deletes many records. */
+  /** H52: a tick entry is only a few bytes, but its expiry sweep reads and deletes many records. */
   @Test
   void aSlowFollowerQueuesFewEntriesHoweverSmallTheyAre() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 3, 1)) {

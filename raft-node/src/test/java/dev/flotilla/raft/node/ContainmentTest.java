@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** H30: what fails stops, loudly, and nothing else with it. */
+/** H30: a failing component stops and reports its failure, while everything else keeps running. */
 final class ContainmentTest {
 
   @Test
@@ -36,7 +36,7 @@ final class ContainmentTest {
       long boom = cluster.client.command(node::submit, 1, "boom");
       cluster.await("an answer", () -> cluster.client.isAnswered(boom));
 
-      // Both were in one entry; neither outcome is known, and both callers are told.
+      // Both commands were in one log entry, so both callers get an unknown outcome.
       for (long id : List.of(before, boom)) {
         assertThat(cluster.client.reply(id).getOutcome()).isEqualTo(Outcome.OUTCOME_UNKNOWN);
         assertThat(cluster.client.reply(id).getError())
@@ -57,8 +57,8 @@ final class ContainmentTest {
   }
 
   /**
-   * H21: a core that its leader tells to cut what is committed refuses, and its replica is out of
-   * service. From any other replica the message has no effect.
+   * H21: if the leader's message would truncate committed entries, the Raft core rejects it and the
+   * replica fails. The same message from another incarnation has no effect.
    */
   @Test
   void aCoreThatMeetsTheImpossibleStopsItsReplicaAndNoOther() throws IOException {
@@ -98,7 +98,7 @@ final class ContainmentTest {
       ChangeMembersRequest change = ChangeMembersRequest.newBuilder().setGroup(99).build();
       List<String> ends = new ArrayList<>();
       node.changeMembers(change, end -> ends.add(end.getMessage()));
-      // The loop throws when it looks up the group null.
+      // The event loop throws when it looks up a null group id.
       CompletableFuture<NodeStatus> failing = node.statusOf(Collections.singleton(null));
       CompletableFuture<NodeStatus> behind = node.status(false);
       node.changeMembers(change, end -> ends.add(end.getMessage()));

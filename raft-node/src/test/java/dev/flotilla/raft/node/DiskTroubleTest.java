@@ -44,7 +44,7 @@ final class DiskTroubleTest {
     return cluster;
   }
 
-  /** Leaves so many bytes on the node's disk. */
+  /** Sets the node's disk quota so that {@code bytes} remain free. */
   private static void leave(RuntimeCluster cluster, int node, long bytes) {
     SimulatedDisk disk = cluster.nodes.get(node).disk;
     disk.setQuotaBytes(Long.MAX_VALUE);
@@ -82,7 +82,7 @@ final class DiskTroubleTest {
     }
   }
 
-  /** No member has room, so leadership stays where it is. */
+  /** No member has free space, so the leader does not change. */
   @Test
   void aLeaderOfAFullGroupRefusesWritesServesReadsAndRecovers() throws IOException {
     try (RuntimeCluster cluster = withAReserve()) {
@@ -144,7 +144,10 @@ final class DiskTroubleTest {
     }
   }
 
-  /** The others go on; it stays in the group, and catches up when there is room. */
+  /**
+   * The other members continue. The follower stays in the group and catches up once it has free
+   * space.
+   */
   @Test
   void aFollowerWithoutRoomHoldsNobodyUpAndRecovers() throws IOException {
     try (RuntimeCluster cluster = withAReserve()) {
@@ -163,7 +166,9 @@ final class DiskTroubleTest {
     }
   }
 
-  /** Not a byte is left on any disk: votes and a leader's first entry find room all the same. */
+  /**
+   * Votes and a new leader's first entry can be written even when every disk is completely full.
+   */
   @Test
   void aGroupWithoutAnyRoomStillElectsAndServesReads() throws IOException {
     try (RuntimeCluster cluster = withAReserve()) {
@@ -190,8 +195,9 @@ final class DiskTroubleTest {
   }
 
   /**
-   * H25, H28: while an fsync hangs nothing leaves the node, so the others elect within two election
-   * timeouts; and when it returns, the old leader has nothing to say.
+   * H25, H28: a node sends nothing while its fsync hangs, so the others elect a leader within two
+   * election timeouts. When the fsync returns, the old leader must not commit new writes or serve
+   * stale reads.
    */
   @Test
   void aLeaderWhoseFsyncHangsLosesItsLeadershipAndServesNothingStale() throws IOException {
@@ -205,7 +211,7 @@ final class DiskTroubleTest {
       node.disk.setFaults((operation, path) -> {
         if (operation == SimulatedDisk.Operation.SYNC && path.startsWith("wal/")) {
           node.disk.setFaults(SimulatedDisk.Faults.NONE);
-          node.paused = true; // its loop is inside this fsync, and its other threads find no work
+          node.paused = true; // the loop is blocked in this fsync; the other threads are idle
           long began = cluster.clock.nanoTime();
           int next = cluster.awaitLeaderOtherThan(old);
           electedAfterNanos[0] = cluster.clock.nanoTime() - began;
@@ -222,7 +228,7 @@ final class DiskTroubleTest {
       assertThat(electedAfterNanos[0]).isLessThan(2 * cluster.raft.electionTimeoutMaxNanos());
       Reply write = cluster.awaitReply(asked.get("write"));
       assertThat(write.getOutcome()).isNotEqualTo(Outcome.OUTCOME_APPLIED);
-      // It had left for the followers before the fsync began: either answer may be true.
+      // This write was sent to the followers before the fsync began, so either outcome is valid.
       Reply first = cluster.awaitReply(open);
       if (first.getOutcome() == Outcome.OUTCOME_APPLIED) {
         assertThat(cluster.read("get c")).isEqualTo("9");

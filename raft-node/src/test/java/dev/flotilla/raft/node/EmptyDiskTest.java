@@ -16,11 +16,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** A member on an empty disk joins as a new replica, and founds a group only on request. */
+/** A member on an empty disk joins as a new replica, and bootstraps a group only on request. */
 final class EmptyDiskTest {
   private static final int GROUP = RuntimeCluster.GROUP;
 
-  /** H50: a node that lost its disk is let in again by itself, as somebody else. */
+  /** H50: a node that lost its disk is readmitted automatically, with a new incarnation. */
   @Test
   void aNodeThatLostItsDiskComesBackAsALearnerAndIsPromoted() throws IOException {
     for (boolean toldItIsNew : List.of(false, true)) {
@@ -55,8 +55,8 @@ final class EmptyDiskTest {
   }
 
   /**
-   * H50: the group has moved away from two of its founders. These and the third lose their disks,
-   * of which the group misses one only; but all who began it are there, and none knows of it.
+   * H50: two of the three initial members are replaced, and then all three lose their disks. The
+   * group has lost only one replica, but all its initial members are running with no record of it.
    */
   @Test
   void h50FoundersThatLostTheirDisksDoNotBeginTheirGroupAnew() throws IOException {
@@ -102,7 +102,7 @@ final class EmptyDiskTest {
 
       assertThat(bootstrap(cluster, 1)).as("it has its group").isFalse();
       cluster.kill(1);
-      cluster.wipe(1, false); // and what it was told
+      cluster.wipe(1, false); // also erases the bootstrap request
       cluster.start(1);
       cluster.awaitEqualStates(GROUP);
     }
@@ -122,8 +122,8 @@ final class EmptyDiskTest {
   }
 
   /**
-   * H50: one node acknowledged a write and lost its disk; the other that holds the write is down.
-   * The third, which has not heard of the write, must not win with the help of the empty one.
+   * H50: one node acknowledged a write and lost its disk, and the other node with the write is
+   * down. The third never received the write, and must not win with the empty node's vote.
    */
   @Test
   void aNodeThatLostItsDiskCannotHelpElectALeaderThatLacksAcknowledgedWrites() throws IOException {

@@ -14,8 +14,9 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * H31: under loss, repetition, partitions, pauses, kills and power losses every request is answered
- * at most once, exactly once by a node that lives; and no answer lies.
+ * H31: under message loss, duplication, partitions, pauses, kills and power losses, every request
+ * gets at most one reply, and exactly one if its node survives. Every reported outcome must be
+ * correct.
  */
 final class ExactlyOneReplyTest {
   private record Asked(int node, int life, String value) {}

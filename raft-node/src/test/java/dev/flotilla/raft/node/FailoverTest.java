@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import org.junit.jupiter.api.Test;
 
-/** Leaders come and go; what was acknowledged stays. */
+/** Tests that acknowledged writes survive leader changes. */
 final class FailoverTest {
   private static final int GROUP = RuntimeCluster.GROUP;
 
@@ -66,8 +66,8 @@ final class FailoverTest {
   }
 
   /**
-   * H28, H3: a leader that was paused takes the reads that waited for it, and asks the others
-   * first.
+   * H28, H3: a leader that resumes from a pause must confirm its leadership before serving queued
+   * reads.
    */
   @Test
   void aLeaderThatWakesFromALongPauseServesNoStaleRead() throws IOException {
@@ -86,7 +86,6 @@ final class FailoverTest {
     }
   }
 
-  /** H25: while the leader's disk hangs, no heartbeat leaves, and somebody else takes over. */
   @Test
   void aLeaderReportsThatItWasDeposedButNotAfterATransfer() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -107,6 +106,7 @@ final class FailoverTest {
     }
   }
 
+  /** H25: a leader sends no heartbeats while its disk hangs, so another node takes over. */
   @Test
   void aLeaderWhoseDiskHangsIsReplacedWhileItHangs() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -134,7 +134,10 @@ final class FailoverTest {
     }
   }
 
-  /** H31: what a deposed leader had proposed is unknown, and is said so as soon as it knows. */
+  /**
+   * H31: a leader fails its pending proposals with an unknown outcome as soon as it learns that it
+   * was deposed.
+   */
   @Test
   void commandsUnderWayWhenLeadershipIsLostAreUnknown() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -187,7 +190,7 @@ final class FailoverTest {
     }
   }
 
-  /** H51: a transfer to a node that does not answer is given up, and the leader goes on. */
+  /** H51: a transfer to an unresponsive node is aborted, and the leader keeps serving. */
   @Test
   void aTransferToADeadNodeIsGivenUp() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -276,7 +279,7 @@ final class FailoverTest {
     }
   }
 
-  /** H31: a node that stops answers what it holds, and takes nothing more. */
+  /** H31: a stopping node replies to all pending requests and rejects new ones. */
   @Test
   void closingANodeAnswersEveryOpenRequest() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {

@@ -18,7 +18,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Somebody speaks as the leader and gives a follower an entry that the leader never made. */
+/** Impersonates the leader to send a follower an entry that is not in the leader's log. */
 final class ForgedEntryTest {
 
   @Test

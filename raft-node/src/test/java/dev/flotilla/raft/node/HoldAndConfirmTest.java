@@ -20,7 +20,10 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A leader's steps of a cut. */
+/**
+ * Tests a leader's part in a consistent cut: blocking writes, then releasing them and confirming
+ * its log position.
+ */
 final class HoldAndConfirmTest {
   private RuntimeCluster cluster;
   private int leader;

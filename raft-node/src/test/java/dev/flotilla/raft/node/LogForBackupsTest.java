@@ -19,7 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Reading the log, and keeping it for an agent. Group 2 is mostly idle. */
+/** Tests reading and retaining the Raft log for a backup agent. Group 2 is mostly idle. */
 final class LogForBackupsTest {
   private static final long HOUR = 3_600_000;
   private static final String KILOBYTE = "x".repeat(1_000);
@@ -132,7 +132,7 @@ final class LogForBackupsTest {
       write(50, KILOBYTE.repeat(3));
       largest = Math.max(largest, cluster.status(leader).getWalBytes());
     }
-    // The size is checked once a second, and the run took 7.5.
+    // The size is checked once per second, and the writes took 7.5 seconds.
     long written = cluster.nodes.get(leader).assembly().metrics().walWrittenBytes.get();
     assertThat(written).isGreaterThan(4 * limit);
     assertThat(largest).isBetween(limit * 3 / 4, limit + written / 6);

@@ -32,7 +32,7 @@ final class LongLinkTest {
     cluster.close();
   }
 
-  /** With the small limits of other tests, or else with those of the product. */
+  /** Creates the cluster with either the small test limits or the production defaults. */
   private void describe(long seed, int groupCount, boolean small) {
     groups = groupCount;
     cluster = new RuntimeCluster(seed, 3, groupCount);
@@ -92,7 +92,10 @@ final class LongLinkTest {
         .allMatch(group -> status(3, group).lastIndex() >= status(1, group).commitIndex());
   }
 
-  /** Node 3 misses so many large values in each group but the first. Then node 2 is lost. */
+  /**
+   * Makes node 3 miss the given number of large values in each group but the first, and then kills
+   * node 2.
+   */
   private void leaveOnlyAFollowerThatLacks(int values, int megabits) throws IOException {
     start();
     cluster.network.span(1, 3, 150, megabits);
@@ -221,7 +224,10 @@ final class LongLinkTest {
     assertThat(cluster.replica(3, 1).getSnapshotsInstalled()).isOne();
   }
 
-  /** Returns the milliseconds until node 3 has a snapshot of so many large values of each group. */
+  /**
+   * Writes the given number of large values to each group, and returns the milliseconds that node 3
+   * needs to catch up from snapshots.
+   */
   private long sendSnapshots(int groupCount, int values, int chunkBytes, int megabits)
       throws IOException {
     describe(1, groupCount, false);
@@ -260,7 +266,7 @@ final class LongLinkTest {
         .isLessThan(4_500);
   }
 
-  /** Each term beyond the first is a campaign that was given up or disturbed. */
+  /** A failover needs one new term. Each additional term is an abandoned or disrupted campaign. */
   @Test
   void candidatesWaitForTheAnswersOfOtherSites() throws IOException {
     int runs = 40;
@@ -272,7 +278,7 @@ final class LongLinkTest {
       spanAll(150, FAT);
       long term = status(1, 1).term();
       long start = cluster.clock.nanoTime();
-      cluster.network.isolate(1); // or its last heartbeats would follow its death
+      cluster.network.isolate(1); // so that no heartbeat arrives after the kill
       cluster.kill(1);
       cluster.await("a leader that commits", () -> commitsAnew(2) || commitsAnew(3));
       millis += millisSince(start);

@@ -15,7 +15,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Groups share nodes, disks and connections, and nothing of what makes a leader. */
+/**
+ * Tests that groups which share nodes, disks and connections elect and monitor their leaders
+ * independently.
+ */
 final class ManyGroupsTest {
   private static final int GROUPS = 12;
 
@@ -36,8 +39,8 @@ final class ManyGroupsTest {
   }
 
   /**
-   * H55: a heartbeat names its group, its term and its commit index. A node that lost its replica
-   * of one group and goes on leading another keeps nobody loyal in the first.
+   * H55: each heartbeat carries its group, term and commit index. If a node's replica of one group
+   * fails, the node's heartbeats for another group must not suppress the election.
    */
   @Test
   void h55TheHeartbeatsOfOneGroupKeepNoOtherGroupsLeaderAlive() throws IOException {
@@ -48,7 +51,7 @@ final class ManyGroupsTest {
         transferLeadership(cluster, 2, leader);
       }
       long term = cluster.replica(leader, 2).getTerm();
-      cluster.query(leader, "get"); // what its state machine chokes on, and no other has to answer
+      cluster.query(leader, "get"); // a malformed query, which fails only this replica
       cluster.await(
           "a replica that stops", () -> cluster.replica(leader, 1).getRole() == Role.ROLE_FAILED);
       cluster.await("another leader", 3_000, () -> isLedByAnother(cluster, 1, leader));
@@ -74,7 +77,7 @@ final class ManyGroupsTest {
     assertThat(leaders(cluster)).as("leaders after %s ms", withinMillis).isEqualTo(groups);
   }
 
-  /** The votes of all groups together take longer to store than an election may take. */
+  /** Persisting the votes of all groups takes longer than an election timeout. */
   @Test
   @Tag("slow")
   void allGroupsFindLeadersOnADiskWithSlowSyncs() throws IOException {
@@ -122,7 +125,7 @@ final class ManyGroupsTest {
     }
   }
 
-  /** H56: without its keep-alives a node is missed as soon as without its heartbeats. */
+  /** H56: missing keep-alives reveal a failed node as quickly as missing heartbeats would. */
   @Test
   void h56IdleGroupsMissALeaderThatIsGoneWithoutASign() throws IOException {
     try (RuntimeCluster cluster = quiescent(6)) {
@@ -135,14 +138,14 @@ final class ManyGroupsTest {
     }
   }
 
-  /** H55: the node's keep-alives go on, and do not stand in for its replica that has stopped. */
+  /** H55: the node's keep-alives continue, but must not hide that its replica has stopped. */
   @Test
   void h55AnIdleLeaderThatStopsIsMissedWithinAnElectionTimeout() throws IOException {
     try (RuntimeCluster cluster = quiescent(6)) {
       int leader = cluster.leaderNow(1);
       cluster.write("set a 1");
       cluster.run(300);
-      // A stale read sends nothing, and the state machine fails on this one.
+      // A stale read sends no Raft messages, and this malformed one fails the state machine.
       Request.Builder read =
           Request.newBuilder()
               .setId(cluster.client.nextId())

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 final class MembershipTest {
   private static final int GROUP = RuntimeCluster.GROUP;
 
-  /** A change's listener: insists on one end, after which nothing comes. */
+  /** Records a membership change's progress, and asserts that nothing follows the final report. */
   static final class Change implements MemberChangeListener {
     final List<ChangeMembersProgress> steps = new ArrayList<>();
 
@@ -112,7 +112,10 @@ final class MembershipTest {
     return cluster.replica(cluster.awaitLeader(GROUP), GROUP).getVotersList();
   }
 
-  /** Writes one value after the other, again where it had no effect, and remembers the last. */
+  /**
+   * Writes values sequentially, retries writes that were not applied, and records each key's last
+   * acknowledged value.
+   */
   private static final class Load {
     private final RuntimeCluster cluster;
     private final Map<String, String> acknowledged = new TreeMap<>();
@@ -126,7 +129,7 @@ final class MembershipTest {
       this.cluster = cluster;
     }
 
-    /** Half a millisecond of everything, with a write under way. */
+    /** Advances the cluster by half a millisecond, keeping a write in flight. */
     void step() {
       if (pending == 0) {
         int leader = cluster.leaderNow(GROUP);
@@ -263,7 +266,7 @@ final class MembershipTest {
     }
   }
 
-  /** The leader does not dial an address because somebody named it. */
+  /** The leader must not dial an address merely because a request names it. */
   @Test
   void aNodeThatIsNotThereIsNotAdded() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
@@ -296,7 +299,10 @@ final class MembershipTest {
     }
   }
 
-  /** H49: the leader removed leads until it is committed, then transfers leadership. */
+  /**
+   * H49: a removed leader keeps leading until its removal is committed, and then transfers
+   * leadership.
+   */
   @Test
   void aLeaderThatIsRemovedTransfersLeadershipAndServesNothingMore() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
@@ -317,7 +323,7 @@ final class MembershipTest {
     }
   }
 
-  /** H49: it goes on running, for ever, and nobody's term grows. */
+  /** H49: the removed node keeps running, but no node's term increases. */
   @Test
   void aRemovedNodeThatDoesNotKnowCannotDisturb() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
@@ -334,7 +340,10 @@ final class MembershipTest {
     }
   }
 
-  /** H49: after a restart too, since what it was told is not written anywhere. */
+  /**
+   * H49: the node must be notified again after a restart, because the notification is not
+   * persisted.
+   */
   @Test
   void aNodeThatMissedItsRemovalIsToldAndFallsSilentAndCanBeAddedAgain() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
@@ -378,7 +387,7 @@ final class MembershipTest {
     }
   }
 
-  /** At no moment has the group fewer voters than before: both come and go in one joint change. */
+  /** The number of voters never drops, because one joint-consensus change swaps the two nodes. */
   @Test
   void theLeaderIsReplacedInOneOperationToo() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
@@ -396,7 +405,7 @@ final class MembershipTest {
   void ofTwoChangesAtOnceTheSecondIsRefused() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
       int leader = cluster.awaitLeader(GROUP);
-      Change first = ask(cluster, leader, add(4)); // not there yet
+      Change first = ask(cluster, leader, add(4)); // node 4 has not started yet
       cluster.run(100);
       Change second = ask(cluster, leader, remove(cluster.followerOf(leader)));
       cluster.run(2);
@@ -481,7 +490,7 @@ final class MembershipTest {
     }
   }
 
-  /** H48: the mark stands in the membership, so the next leader goes on where the last one fell. */
+  /** H48: the pending promotion is stored in the membership, so the next leader can complete it. */
   @Test
   void theNextLeaderPromotesALearnerThatHasCaughtUp() throws IOException {
     try (RuntimeCluster cluster = initialisedGroupOfThree()) {
@@ -499,7 +508,7 @@ final class MembershipTest {
       cluster.network.heal();
       assertThat(end(cluster, change).getStage()).isEqualTo(ChangeStage.CHANGE_STAGE_UNKNOWN);
       cluster.awaitEqualStates(GROUP);
-      done(cluster, add(4)); // asked again of the next leader: it is so already
+      done(cluster, add(4)); // a retry at the new leader succeeds as a no-op
     }
   }
 }

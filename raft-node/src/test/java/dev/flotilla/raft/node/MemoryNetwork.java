@@ -19,8 +19,8 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A network in memory: bytes, not objects, cross it, after a delay, if they are not lost. Delivers
- * when told to.
+ * An in-memory network that serializes, delays and may drop messages. Messages arrive only when
+ * {@link #deliver} is called.
  */
 public final class MemoryNetwork {
   private record Link(int from, int to) {}
@@ -48,7 +48,7 @@ public final class MemoryNetwork {
   private double repetition;
   private long sequence;
 
-  /** Runs inside the sender's pass, with its id. */
+  /** Called with the sender's id and each message, inside the sender's event-loop iteration. */
   BiConsumer<Integer, RaftMessage> beforeSending = (_, _) -> {};
 
   public MemoryNetwork(Clock clock, RandomGenerator random) {
@@ -60,7 +60,7 @@ public final class MemoryNetwork {
     return new Port(node);
   }
 
-  /** Whom a node wants to talk to, as it last said. */
+  /** Returns the peers that the node last passed to {@code connect}. */
   SortedMap<Integer, String> contactsOf(int node) {
     Port port = ports.get(node);
     return port == null ? new TreeMap<>() : port.contacts;
@@ -84,7 +84,7 @@ public final class MemoryNetwork {
     return wide.values().stream().mapToLong(WideLink::overflows).sum();
   }
 
-  /** Nobody has a connection to this node, ever. */
+  /** Makes {@code isConnected} permanently return false for this node. */
   void miss(int node) {
     missing.add(node);
   }

@@ -8,7 +8,7 @@ import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** A leader that leaves keeps the leadership in its site, whatever the ids of the nodes are. */
+/** A departing leader transfers leadership within its site, regardless of the node IDs. */
 final class NearSuccessorTest {
   private static final int ROUND_TRIP_MILLIS = 60;
   private static final int MEGABITS = 1_000;
@@ -43,7 +43,7 @@ final class NearSuccessorTest {
   @Test
   void soItDoesAfterARestartInTheOtherSite() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 4, 1).startAll()) {
-      cluster.clock.advanceMillis(60_000); // after a minute, all count as equally warm
+      cluster.clock.advanceMillis(60_000); // after a minute, all JVMs count as warmed up
       int leader = cluster.awaitLeader(GROUP);
       List<Integer> followers = followers(cluster, leader);
       separate(cluster, List.of(leader, followers.getFirst()), followers.subList(1, 3));

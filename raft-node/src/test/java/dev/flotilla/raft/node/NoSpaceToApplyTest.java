@@ -9,7 +9,7 @@ import dev.flotilla.proto.client.v1.Reply;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** What is committed has to be applied, and the state machine's disk has no room for it. */
+/** Tests a replica whose state machine lacks the disk space to apply committed entries. */
 final class NoSpaceToApplyTest {
   private static final int GROUP = RuntimeCluster.GROUP;
 
@@ -91,7 +91,6 @@ final class NoSpaceToApplyTest {
     }
   }
 
-  /** And what waits for it does not grow with what the others write. */
   @Test
   void aFollowerWithoutRoomToApplyHoldsNobodyUp() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -128,7 +127,7 @@ final class NoSpaceToApplyTest {
     }
   }
 
-  /** The next life has the log, and does it all. */
+  /** After a restart, the node applies the remaining entries from its log. */
   @Test
   void aNodeThatStopsWithoutRoomAnswersWhatItHolds() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -167,7 +166,7 @@ final class NoSpaceToApplyTest {
   }
 
   /**
-   * What is due without a client's doing is proposed when there is room, and not asked for ever.
+   * A due expiry is proposed once there is disk space. Until then, the event loop must not spin.
    */
   @Test
   void aLeaderWithoutRoomRestsAlthoughSomethingIsDue() throws IOException {

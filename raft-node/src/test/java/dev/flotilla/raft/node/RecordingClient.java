@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.function.BiConsumer;
 
 /**
- * A client's end: numbers its requests, keeps every reply. A reply counts when it was flushed. Any
- * thread.
+ * A thread-safe client channel that numbers its requests and records every reply. A reply becomes
+ * visible once it is flushed.
  */
 public final class RecordingClient implements ClientChannel {
   private final Map<Long, List<Reply>> replies = new TreeMap<>();
@@ -40,7 +40,7 @@ public final class RecordingClient implements ClientChannel {
     return flushes;
   }
 
-  /** All replies to a request: more than one is a fault. */
+  /** Returns all replies to a request. More than one indicates a bug. */
   public synchronized List<Reply> repliesTo(long id) {
     return List.copyOf(replies.getOrDefault(id, List.of()));
   }

@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.Test;
 
-/** What a node makes of the disk it finds. */
+/** Tests how a node handles disk failures and recovers from its disk after a crash. */
 final class RecoveryTest {
   private static final int GROUP = RuntimeCluster.GROUP;
 
@@ -38,7 +38,10 @@ final class RecoveryTest {
     }
   }
 
-  /** H32: the first failed fsync ends the node; nothing it stood for is acknowledged. */
+  /**
+   * H32: the first failed fsync stops the node, and no write that the fsync covered is
+   * acknowledged.
+   */
   @Test
   void aFailedFsyncStopsTheNodeWith70AndAcknowledgesNothing() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -61,7 +64,7 @@ final class RecoveryTest {
       long later = cluster.command(leader, "set a 3");
       cluster.run(1);
       assertThat(cluster.client.reply(later).getOutcome()).isEqualTo(Outcome.OUTCOME_NOT_APPLIED);
-      // H25: a node whose disk is gone leads no more; the others go on without it.
+      // H25: a node with a failed disk stops leading, and the others continue without it.
       cluster.awaitNewLeaderWhile(leader);
       cluster.powerLoss(leader);
       cluster.start(leader);
@@ -69,7 +72,10 @@ final class RecoveryTest {
     }
   }
 
-  /** Found by the simulator, seed 7009634: it went on for as long as the old segment lasted. */
+  /**
+   * Found by the simulator, seed 7009634: the node kept running until its current WAL segment was
+   * full.
+   */
   @Test
   void aDiskThatFailsInTheBackgroundStopsTheNodeAtOnce() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -104,7 +110,8 @@ final class RecoveryTest {
   }
 
   /**
-   * H42: the log is emptied for a snapshot first; a crash before the install is made good at start.
+   * H42: the log is reset before a snapshot is installed. After a crash in between, startup
+   * completes the installation.
    */
   @Test
   void aCrashBetweenEmptyingTheLogAndInstallingTheSnapshotIsRedone() throws IOException {

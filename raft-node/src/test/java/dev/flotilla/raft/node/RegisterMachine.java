@@ -40,13 +40,13 @@ public final class RegisterMachine implements StateMachine {
   private long genesisCount;
   int installs;
 
-  /** What lies on the disk turns out to be damaged at the next apply. */
+  /** Whether applying entries fails as if the stored state were corrupt. */
   boolean damaged;
 
-  /** What changes the state finds no room. */
+  /** Whether apply, flush and install fail as if the disk were full. */
   boolean noRoom;
 
-  /** The leader keeps {@code set screened 1} out of the log. */
+  /** Whether the leader rejects {@code set screened 1} without appending it to the log. */
   boolean screens;
 
   boolean closed;

@@ -17,7 +17,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A survivor's part in the recovery of a lost majority. */
+/** Tests copying and stopping a surviving replica during recovery from a lost majority. */
 final class ReplicaCopierTest {
 
   private static NodeRuntime node(RuntimeCluster cluster, int id) {
@@ -29,7 +29,10 @@ final class ReplicaCopierTest {
     return copy.join();
   }
 
-  /** Leaves a follower alone with a write that was acknowledged, and that it has not applied. */
+  /**
+   * Kills all nodes but one follower, which has an acknowledged but unapplied write. Returns the
+   * follower's id.
+   */
   private static int survivor(RuntimeCluster cluster) {
     int leader = cluster.awaitLeader(GROUP);
     int survivor = cluster.followerOf(leader);

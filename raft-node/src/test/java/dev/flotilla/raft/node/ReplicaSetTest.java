@@ -117,7 +117,7 @@ final class ReplicaSetTest {
     }
   }
 
-  /** H50: a stale order to found the group must not make a second, empty one. */
+  /** H50: a stale bootstrap request must not create a second, empty group. */
   @Test
   void aNodeNeverFoundsAGroupThatItHasDeleted() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 1, 1).startAll()) {
@@ -171,7 +171,10 @@ final class ReplicaSetTest {
     }
   }
 
-  /** Lets the disk do some operations, cuts the power and restarts; returns whether it was done. */
+  /**
+   * Cuts the power after the given number of disk operations, restarts the node, and returns
+   * whether {@code done} succeeded.
+   */
   private static boolean runUntilPowerLoss(
       RuntimeCluster cluster, int operations, CompletableFuture<Boolean> done) throws IOException {
     SimulatedDisk disk = cluster.nodes.get(1).disk;
@@ -205,7 +208,7 @@ final class ReplicaSetTest {
     }
   }
 
-  /** A group left in the log would keep every later segment. */
+  /** A group left in the WAL would prevent the deletion of every later segment. */
   @Test
   void deletedGroupsLeaveNothingBehind() throws IOException {
     try (RuntimeCluster cluster = new RuntimeCluster(1, 1, 1).startAll()) {

@@ -22,12 +22,18 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The test's thread runs the loops. Roll calls arrive on another, as on the network's. */
+/**
+ * The test thread runs the event loops. Roll calls arrive on a second thread, which simulates the
+ * network thread.
+ */
 final class RollCallResponderTest {
   private static final String TERM_ONLY = "";
   private static final String AS_LEADER = "changes";
 
-  /** A roll call that arrived once the node had told a peer of this term or index. */
+  /**
+   * A roll call that arrived as the node was sending the term or commit index {@code told} to a
+   * peer.
+   */
   private record Asked(long told, long request) {}
 
   private final RuntimeCluster cluster = RuntimeCluster.ofThree();
@@ -47,7 +53,10 @@ final class RollCallResponderTest {
         node::submit, GROUP, body, ReadConsistency.READ_CONSISTENCY_ROLL_CALL, 0);
   }
 
-  /** The caller stands still until the other thread is done, so that must need nothing of it. */
+  /**
+   * Submits a roll call on the network thread. The event loops are blocked meanwhile, so the
+   * submission must not depend on them.
+   */
   private long callFromNetwork(int node, String body) {
     NodeRuntime runtime = cluster.nodes.get(node).assembly();
     return CompletableFuture.supplyAsync(() -> call(runtime, body), network)
@@ -96,7 +105,7 @@ final class RollCallResponderTest {
             asked.add(new Asked(commitIndexIn(message), callFromNetwork(node, AS_LEADER)));
           }
         };
-    // A second command leaves in the very pass that commits the first.
+    // A command is sent in the same event-loop iteration that commits an earlier one.
     for (int i = 0; i < 10; i++) {
       cluster.command(leader, "set a " + i);
       cluster.step();
@@ -116,7 +125,7 @@ final class RollCallResponderTest {
     return Long.parseLong(reply.getResult().toStringUtf8());
   }
 
-  /** Here nobody waits for anybody, and the leaders change meanwhile. */
+  /** Unlike in the other tests, the two threads run concurrently, while the leader changes. */
   @Test
   void aThreadThatRacesWithTheLoopsSeesNoTermOlderThanWhatHasLeft() {
     record Told(NodeRuntime node, long term) {}
@@ -150,7 +159,7 @@ final class RollCallResponderTest {
         cluster.await(
             "another leader",
             () -> {
-              allowed.set(4); // or the replies would fill the memory
+              allowed.set(4); // limits the calls, whose replies would fill the heap
               return cluster.leaderNow(GROUP) != 0;
             });
         cluster.nodes.get(old).paused = false;
@@ -206,7 +215,7 @@ final class RollCallResponderTest {
     assertThat(ask(leader, AS_LEADER).getGroupMillis()).isGreaterThanOrEqualTo(before + 70);
   }
 
-  /** Otherwise a key would outlive its deadline beside one that was written after that. */
+  /** Otherwise a reader could see an expired key together with a key written after the expiry. */
   @Test
   void theTimeIsNoEarlierThanTheStateThatIsShown() {
     cluster.write("set a 1");

@@ -53,7 +53,7 @@ final class RuntimeCluster implements AutoCloseable {
       new NodeOptions.Limits(
           1 << 20, 1_000, 8 << 20, 16 << 10, 32 << 10, 200, 4 << 10, 1 << 20, 2_000, 0);
 
-  /** One node: what survives a restart, and the life it is in. */
+  /** One node: the state that survives restarts, and the current runtime if the node is up. */
   static final class Node {
     final int id;
     SimulatedDisk disk = new SimulatedDisk();
@@ -69,7 +69,10 @@ final class RuntimeCluster implements AutoCloseable {
     /** How far this node's wall clock is ahead of the others. */
     long wallAheadMillis;
 
-    /** While its loop waits for the disk, its time is ahead of the cluster's. */
+    /**
+     * The time until which the node's event loop is blocked on the disk. The loop's clock runs
+     * ahead of the cluster's meanwhile.
+     */
     private long busyUntilNanos = Long.MIN_VALUE;
 
     Node(int id, Membership founders) {
@@ -107,7 +110,7 @@ final class RuntimeCluster implements AutoCloseable {
   /** How long each fsync of a loop takes, for nodes that start from now on. */
   long syncNanos;
 
-  /** The node whose loop is in a pass. */
+  /** The node whose event loop is currently running, or null. */
   private @Nullable Node passing;
 
   RuntimeCluster(long seed, int size, int groupCount) {
@@ -127,16 +130,16 @@ final class RuntimeCluster implements AutoCloseable {
     return "host" + id + ":700" + id;
   }
 
-  /** A node nobody has heard of yet, told to join its groups. */
+  /** Starts a new node with an empty membership, so that it waits to be added to its groups. */
   void join(int id) throws IOException {
     nodes.put(id, new Node(id, Membership.EMPTY));
     start(id);
   }
 
   /**
-   * The disk of a node that is down is gone.
+   * Erases the disk of a stopped node.
    *
-   * @param isNew whether it is told at its next start that its groups are new, which they are not
+   * @param isNew whether the node's next start wrongly treats its groups as new
    */
   void wipe(int id, boolean isNew) {
     Node node = nodes.get(id);
@@ -191,7 +194,7 @@ final class RuntimeCluster implements AutoCloseable {
     return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
-  // ---------------------------------------------------------------- lives
+  // ---------------------------------------------------------------- lifecycle
 
   ReplicaSpec spec(int id, int group, Membership founders, boolean isNew) {
     Node node = nodes.get(id);
@@ -232,14 +235,14 @@ final class RuntimeCluster implements AutoCloseable {
     env.transport().start(node.assembly().receiver());
   }
 
-  /** The power goes: what was not synced is decided by chance. */
+  /** Simulates a power loss, which keeps a random part of the unsynced data. */
   void powerLoss(int id) {
     Node node = nodes.get(id);
     node.disk.crash(random.split());
     end(node);
   }
 
-  /** The process is killed: what it wrote stays. */
+  /** Simulates killing the process, which keeps all written data. */
   void kill(int id) {
     Node node = nodes.get(id);
     node.disk.kill();
@@ -262,7 +265,10 @@ final class RuntimeCluster implements AutoCloseable {
 
   // ---------------------------------------------------------------- time
 
-  /** Half a millisecond of everything. */
+  /**
+   * Advances the clock by half a millisecond, delivers due messages and runs each runnable node
+   * once.
+   */
   void step() {
     clock.advanceNanos(500_000);
     network.deliver();
@@ -318,9 +324,9 @@ final class RuntimeCluster implements AutoCloseable {
         .collect(Collectors.joining("\n"));
   }
 
-  // ---------------------------------------------------------------- looking
+  // ---------------------------------------------------------------- inspection
 
-  /** Without state hashes, and without disturbing the applier. */
+  /** Returns a node's status without state hashes, so that the applier does not have to run. */
   NodeStatus status(int id) {
     CompletableFuture<NodeStatus> answer = nodes.get(id).assembly().status(false);
     if (syncNanos > 0) {
@@ -368,7 +374,10 @@ final class RuntimeCluster implements AutoCloseable {
     return leader;
   }
 
-  /** Of a group that is initialised: from then on it can lose a node. */
+  /**
+   * Waits until the group has a leader and is initialized, after which it tolerates losing a node.
+   * Returns the leader.
+   */
   int awaitLeader(int group) {
     await("a leader of group " + group, () -> leaderNow(group) != 0 && knowInitialised(group));
     return leaderNow(group);
@@ -387,7 +396,7 @@ final class RuntimeCluster implements AutoCloseable {
     return leaderNow(GROUP);
   }
 
-  /** A leader among the others, while {@code old} may still believe in itself. */
+  /** Waits until another node leads, even if {@code old} still considers itself the leader. */
   int awaitNewLeaderWhile(int old) {
     await(
         "a leader beside node " + old,
@@ -429,7 +438,7 @@ final class RuntimeCluster implements AutoCloseable {
     return states.size() == 1;
   }
 
-  // ---------------------------------------------------------------- asking
+  // ---------------------------------------------------------------- requests
 
   long command(int id, String text) {
     return client.command(nodes.get(id).assembly()::submit, GROUP, text);

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Groups that are founded on a given state. */
+/** Tests bootstrapping groups from a seed (a supplied initial state). */
 final class SeedsTest {
   private static final long INDEX = 1_800_000_000_000_000L;
   private static final long TERM = 60_000_000;
@@ -182,7 +182,7 @@ final class SeedsTest {
           stage(cluster, 1, seed(1));
           finished = !runsIntoFault(cluster);
         } catch (IOException _) {
-          // While it was receiving.
+          // The disk failed while the node was receiving the seed.
         }
         disk.setFaults(SimulatedDisk.Faults.NONE);
         restart(cluster, losesPower);
@@ -194,7 +194,7 @@ final class SeedsTest {
           assertThat(found(cluster, 1).join()).isTrue();
         }
         cluster.write("append a new");
-        // A second founding would lose that write.
+        // A second bootstrap from the seed would lose that write.
         restart(cluster, true);
         assertThat(cluster.read("get a")).isEqualTo("old,new");
         assertThat(disk.files().keySet()).noneMatch(path -> path.contains("/files/"));

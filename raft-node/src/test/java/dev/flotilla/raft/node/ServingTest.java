@@ -15,7 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** What a client of a running group is told. */
+/** Tests the replies that clients get from a running group. */
 final class ServingTest {
 
   @Test
@@ -158,7 +158,7 @@ final class ServingTest {
     }
   }
 
-  /** H5: a lease covers a read only if it still runs AFTER the state was read. */
+  /** H5: a lease read is valid only if the lease still holds after the state has been read. */
   @Test
   void aLeaseReadThatTookTooLongIsNotAnswered() throws IOException {
     RuntimeCluster cluster = new RuntimeCluster(1, 3, 1);
@@ -282,7 +282,9 @@ final class ServingTest {
     }
   }
 
-  /** H52: what waits for a quorum is bounded per group, not only what waits for the loop. */
+  /**
+   * H52: requests that await a quorum are bounded per group, in addition to the event loop's queue.
+   */
   @Test
   void aGroupWithoutAQuorumRefusesWhatItsBacklogCannotHold() throws IOException {
     try (RuntimeCluster cluster = RuntimeCluster.ofThree()) {
@@ -301,7 +303,7 @@ final class ServingTest {
         assertThat(cluster.client.reply(id).getError()).isEqualTo(ErrorCode.ERROR_CODE_OVERLOADED);
       }
       assertThat(ids.subList(0, 1_000)).noneMatch(cluster.client::isAnswered);
-      // And the places are free again once their requests are answered.
+      // Completed requests free their capacity.
       cluster.network.heal();
       cluster.await("answers", () -> ids.stream().allMatch(cluster.client::isAnswered));
       cluster.write("set b 1");

@@ -14,11 +14,13 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Logs are shortened, and who fell behind comes back by snapshot. */
+/** Tests log compaction, and lagging followers that catch up from a snapshot. */
 final class SnapshotFlowTest {
   private static final int GROUP = RuntimeCluster.GROUP;
 
-  /** Three nodes, of which one slept through several compactions. */
+  /**
+   * Returns a three-node cluster in which the given node has been down during several compactions.
+   */
   static RuntimeCluster withAFollowerFarBehind(int asleep) throws IOException {
     RuntimeCluster cluster = RuntimeCluster.ofThree();
     cluster.write("set early 1");
@@ -46,7 +48,7 @@ final class SnapshotFlowTest {
       ReplicaStatus back = cluster.replica(3, GROUP);
       assertThat(back.getSnapshotsInstalled()).isOne();
       assertThat(cluster.replica(cluster.awaitLeader(GROUP), GROUP).getSnapshotsSent()).isOne();
-      // And from there it follows the log again.
+      // After the snapshot, normal log replication resumes.
       cluster.write("set later 1");
       cluster.awaitEqualStates(GROUP);
       assertThat(cluster.replica(3, GROUP).getSnapshotsInstalled()).isOne();
@@ -105,7 +107,7 @@ final class SnapshotFlowTest {
         cluster.write("set k" + i % 50 + " " + i + value);
       }
       cluster.awaitEqualStates(GROUP);
-      // H43: it is not sent one snapshot after the other.
+      // H43: the follower must not be sent an endless series of snapshots.
       assertThat(cluster.replica(3, GROUP).getSnapshotsInstalled()).isBetween(1L, 2L);
     }
   }
@@ -127,7 +129,7 @@ final class SnapshotFlowTest {
     }
   }
 
-  /** Each flush makes a table, and the tables of many flushes stall writes. */
+  /** Each flush creates an SST file, and too many of them stall writes. */
   @Test
   void aLogThatASnapshotKeepsOverItsLimitDoesNotCauseAFlushEverySecond() throws IOException {
     try (RuntimeCluster cluster = duringASlowSnapshot()) {
@@ -203,7 +205,10 @@ final class SnapshotFlowTest {
     }
   }
 
-  /** H53: a group that writes too little for its own limits must not hold the node's log up. */
+  /**
+   * H53: a group that writes too little to trigger compaction must not block truncation of the
+   * node's shared WAL.
+   */
   @Test
   void aQuietGroupIsCompactedWhenTheNodesLogIsOverItsLimit() throws IOException {
     RuntimeCluster cluster = new RuntimeCluster(1, 1, 2);

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** What a state machine waits for is proposed by its leader, once. */
+/** The leader proposes each command that its state machine schedules exactly once. */
 final class WakeTest {
 
   @Test

@@ -5,11 +5,16 @@ import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.BiConsumer;
 
-/** One direction between two sites. Its streams share its rate, and each keeps its order. */
+/**
+ * One direction of a simulated WAN link between two sites. The streams share the bandwidth, and
+ * each is FIFO.
+ */
 final class WideLink {
   private static final int PACKET_BYTES = 1_500;
 
-  /** Each holds what the real transport queues, and 4 MiB in gRPC's window. */
+  /**
+   * A stream's capacity is the real transport's queue limit plus gRPC's 4 MiB flow-control window.
+   */
   enum Stream {
     MESSAGES(20 << 20),
     BULK(8 << 20),
@@ -59,7 +64,7 @@ final class WideLink {
     return backlog.messages.add(message);
   }
 
-  /** Hands over the messages whose last byte has left by now. */
+  /** Passes to {@code left} each message that has been fully transmitted by {@code nowNanos}. */
   void carry(long nowNanos, BiConsumer<Stream, byte[]> left) {
     creditBytes = Math.min(0, creditBytes) + (nowNanos - lastNanos) * megabits / 8_000;
     lastNanos = nowNanos;

@@ -9,12 +9,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A leader's own commands leave time for its clients. */
+/** The leader throttles the state machine's background commands to leave time for clients. */
 class WakeScheduleTest {
   private final WakeSchedule schedule = new WakeSchedule();
   private long nowNanos = MILLISECONDS.toNanos(1_000);
 
-  /** Applies the command at this index, after which a different command is due at once. */
+  /** Applies the command at this index, after which a different command is due immediately. */
   private void applyAfter(int millis, int index) {
     nowNanos += MILLISECONDS.toNanos(millis);
     schedule.update(Optional.of(new Wake(0, new byte[] {(byte) index})), index, nowNanos);

@@ -59,7 +59,7 @@ final class SnapshotExchangeTest {
     assertThat(fleet.received(2)).hasSize(1);
   }
 
-  /** H42: what is reported as held survives a power loss that loses everything unsynced. */
+  /** H42: a snapshot reported as received survives a power loss that discards all unsynced data. */
   @Test
   void whatWasReportedReceivedSurvivesAPowerLoss() throws IOException {
     Node leader = fleet.node(1);
@@ -171,7 +171,7 @@ final class SnapshotExchangeTest {
     leader.exchange.send(1, 2, 7, snapshot);
     fleet.runUntil("two files", () -> fleet.chunksCarried() == 9);
     fleet.underway.clear();
-    // The checksums compared before the restart are forgotten, so the damage is found.
+    // The restarted receiver verifies the checksums again, so it finds the damage.
     Node follower = fleet.restart(2);
     follower.disk.flipBit("g1/incoming-100-3/file-a", 1_234, 3);
     int before = fleet.carried.size();
@@ -186,8 +186,7 @@ final class SnapshotExchangeTest {
             .map(p -> p.message().getChunk().getFile())
             .toList();
     assertThat(resent).contains(0);
-    // The whole file was there; what still came of it is less than the window, sent before the
-    // sender knew.
+    // File 1 was complete. Less than a window of it is resent before the sender learns that.
     assertThat(resent.stream().filter(file -> file == 1).count())
         .isLessThan(SnapshotFleet.OPTIONS.windowChunks());
   }
@@ -223,7 +222,10 @@ final class SnapshotExchangeTest {
     assertThat(fleet.sent(1).getFirst().success()).isFalse();
   }
 
-  /** H43: a receiver that is further already says so, or both would offer and refuse for ever. */
+  /**
+   * H43: a receiver with a newer snapshot must report it, or offers and refusals would repeat
+   * forever.
+   */
   @Test
   void aReceiverThatHoldsANewerSnapshotSaysSoAndNothingTravels() throws IOException {
     Node leader = fleet.node(1);
@@ -238,7 +240,7 @@ final class SnapshotExchangeTest {
     assertThat(fleet.reports)
         .containsExactly(
             new Report.Received(2, 1, 1, 7, newer.base()), new Report.Sent(1, 1, 2, true, 150));
-    // H44: the older one never replaces the newer.
+    // H44: an older snapshot never replaces a newer one.
     assertThat(follower.store().latest()).contains(newer);
   }
 
@@ -360,7 +362,7 @@ final class SnapshotExchangeTest {
     assertThat(follower.disk.list("g1")).isEmpty();
   }
 
-  /** H32: what a disk that failed still says is worth nothing; the process has to end. */
+  /** H32: a disk cannot be trusted after a failed fsync, so the process must exit. */
   @Test
   void aReceiverWhoseDiskFailsGoesNoFurther() throws IOException {
     Node leader = fleet.node(1);
@@ -379,7 +381,10 @@ final class SnapshotExchangeTest {
     assertThat(fleet.received(2)).isEmpty();
   }
 
-  /** H32: the next process reads what was lost from the kernel's cache; it must write it again. */
+  /**
+   * H32: after a failed fsync, the next process finds the data in the page cache and must rewrite
+   * it.
+   */
   @ParameterizedTest
   @ValueSource(strings = {"MANIFEST", "file-a"})
   void whatANewProcessFindsInTheCacheIsDurableBeforeItIsReported(String failing)

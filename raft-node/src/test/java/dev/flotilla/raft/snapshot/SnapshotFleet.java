@@ -25,18 +25,19 @@ import java.util.function.BooleanSupplier;
 import java.util.function.UnaryOperator;
 
 /**
- * Nodes with snapshot exchanges on simulated disks and one manual clock, joined by a network that
- * the test bends. One thread; time moves only when nobody has anything to do.
+ * Simulates nodes that exchange snapshots, with simulated disks, one manual clock and a network
+ * with fault injection. Everything runs on one thread, and time advances only when all nodes are
+ * idle.
  */
 final class SnapshotFleet {
   static final SnapshotExchange.Options OPTIONS =
       new SnapshotExchange.Options(1_000, 4, 0, 2_000_000_000L);
   static final Membership VOTERS = Membership.ofVoters(Set.of(1, 2, 3));
 
-  /** A message on its way. */
+  /** A message in flight. */
   record Parcel(int from, int to, BulkMessage message) {}
 
-  /** What a listener was told, in order. */
+  /** A recorded listener callback. */
   sealed interface Report {
     record Received(int node, int group, int from, long term, SnapshotMeta base)
         implements Report {}
@@ -53,16 +54,15 @@ final class SnapshotFleet {
   private final SplittableRandom random;
   private final SnapshotExchange.Options options;
 
-  /** Chances in a hundred. */
   int lossPercent;
 
   int duplicatePercent;
   int reorderPercent;
 
-  /** Of clients, on every node. Set it before the nodes start. */
+  /** The simulated client request rate of every node. Set it before the nodes start. */
   int requestsPerMilli;
 
-  /** Sees, and may change, what is carried; null loses it. */
+  /** Intercepts each message before delivery. May change the message, or return null to drop it. */
   UnaryOperator<Parcel> tamper = parcel -> parcel;
 
   SnapshotFleet(long seed) {
@@ -120,13 +120,13 @@ final class SnapshotFleet {
     return node;
   }
 
-  /** The process ends and begins again on the same disk. */
+  /** Simulates a process restart on the same disk. */
   Node restart(int id) throws IOException {
     nodes.get(id).disk.kill();
     return reopen(id);
   }
 
-  /** The power goes and comes back. */
+  /** Simulates a power failure and a restart. */
   Node powerCycle(int id) throws IOException {
     nodes.get(id).disk.crash(random);
     return reopen(id);
@@ -140,7 +140,7 @@ final class SnapshotFleet {
     return after;
   }
 
-  /** The connection breaks: what was on it is lost, and both ends hear of it. */
+  /** Breaks a connection: drops its in-flight messages and notifies both ends. */
   void disconnect(int one, int other) {
     underway.removeIf(p -> (p.from == one && p.to == other) || (p.from == other && p.to == one));
     nodes.get(one).exchange.onPeerDisconnected(other);
@@ -195,8 +195,7 @@ final class SnapshotFleet {
   }
 
   /**
-   * Everybody does what is due once, and one message arrives; when nothing was to be done, time
-   * passes.
+   * Runs every node once and delivers one message. Advances the clock if there is nothing to do.
    */
   void turn() {
     long wait = Long.MAX_VALUE;

@@ -17,7 +17,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Manifests, chunks and reports that are nearly valid. What is stored has the right checksums. */
+/**
+ * Fuzzes manifests, chunks and reports. Any snapshot that gets stored must have correct checksums.
+ */
 @Isolated("the fuzzer reads System.out")
 final class SnapshotFuzzTest {
   private static final int[] SIZES = {1_500, 0, 700};

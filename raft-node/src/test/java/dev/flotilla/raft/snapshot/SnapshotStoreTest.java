@@ -63,7 +63,7 @@ final class SnapshotStoreTest {
     assertThat(open().latest().orElseThrow().base().index()).isEqualTo(1_000);
   }
 
-  /** What is not installed yet may be what a restart asks for. */
+  /** A restart may need a snapshot that has not been installed yet. */
   @Test
   void pruningBeforeAnIndexKeepsThatOneAndWhatCameAfterIt() throws IOException {
     SnapshotStore store = open();
@@ -135,7 +135,7 @@ final class SnapshotStoreTest {
     assertThat(nothing).isPositive();
   }
 
-  /** Thrown through everything, as the end of the world would be. */
+  /** A simulated power loss, which propagates through the code under test. */
   private static final class PowerLoss extends RuntimeException {
     private static final long serialVersionUID = 1L;
   }
@@ -173,7 +173,7 @@ final class SnapshotStoreTest {
       try {
         store.prune(1);
       } catch (PowerLoss expected) {
-        // The test's own.
+        // Injected above.
       }
       torn.setFaults(SimulatedDisk.Faults.NONE);
       torn.crash(new SplittableRandom(cut));

@@ -11,7 +11,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 /**
- * Transfers beside one another: they share a rate, take each other's place and hold what they send.
+ * Tests concurrent snapshot transfers: they share a rate limit, supersede each other, and pin the
+ * snapshot being sent.
  */
 final class SnapshotTrafficTest {
   private final SnapshotFleet fleet = new SnapshotFleet(1);
@@ -84,7 +85,7 @@ final class SnapshotTrafficTest {
 
     assertThat(fleet.sent(1)).containsExactly(new Report.Sent(1, 1, 2, true, 130));
     assertThat(follower.store().latest()).contains(second);
-    // The first is no longer held.
+    // The first snapshot is no longer pinned.
     leader.store().prune(1);
     assertThat(leader.disk.list("g1")).containsExactly("130-3");
   }

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 final class ClientServiceTest {
-  /** For {@code flotilla://c1/client/orders}. */
+  /** A certificate for the identity {@code flotilla://c1/client/orders}. */
   private static final String CERTIFICATE =
       """
       -----BEGIN CERTIFICATE-----

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.parallel.Isolated;
 
-/** Over real sockets on the loopback interface. */
+/** Runs the transport contract over real sockets on the loopback interface. */
 @Timeout(60)
 @Isolated("measures real time")
 final class GrpcTransportTest extends TransportContract {
@@ -121,7 +121,7 @@ final class GrpcTransportTest extends TransportContract {
 
   @Test
   void aNodeThatCrashedWithoutAWordIsReportedAndTakenBackQuickly() throws Exception {
-    // The server's sockets are cut under the streams; the transport object itself is never closed.
+    // Closes the server's sockets abruptly, without closing the transport.
     endServer(2);
     await("node 1 is told", () -> !receiver(1).isConnectedTo(2));
     // Node 2 dialled node 3, so those streams do not pass its server.
@@ -132,7 +132,7 @@ final class GrpcTransportTest extends TransportContract {
     long back = System.nanoTime();
     await("node 1 is back", () -> receiver(1).isConnectedTo(2) && receiver(2).isConnectedTo(1));
 
-    // Far above the redial pause of at most 0.2 s, for a machine that stalls.
+    // Far above the maximum reconnect delay of 0.2 s, to tolerate a stalled machine.
     assertThat(System.nanoTime() - back).isLessThan(3_000_000_000L);
   }
 
@@ -165,7 +165,9 @@ final class GrpcTransportTest extends TransportContract {
     assertThat(receiver(2).isConnectedTo(3)).isTrue();
   }
 
-  /** A node that has not heard yet that it was removed is still heard, and costs nothing else. */
+  /**
+   * A node that is unaware of its removal can still send messages, but its peers do not dial it.
+   */
   @Test
   void aNodeThatIsNoLongerWantedMayStillWantUs() throws Exception {
     for (int wanting : List.of(1, 2)) {
@@ -221,8 +223,8 @@ final class GrpcTransportTest extends TransportContract {
   }
 
   /**
-   * Whether it still has the disk it had is not for the transport to say: each group judges every
-   * message by the replica it comes from (H50).
+   * The transport does not detect a replaced disk. Each group checks which replica sent each
+   * message (H50).
    */
   @Test
   void aNodeThatComesBackWithAnotherDiskIsConnected() throws Exception {
@@ -316,7 +318,7 @@ final class GrpcTransportTest extends TransportContract {
       await(
           "what was neither dropped nor handed to the network fits the buffer",
           () -> 200 - stats.droppedMessages() - stats.sentMessages() <= bound);
-      // Sent are at most the windows of HTTP/2 and of the sockets.
+      // The bytes sent are bounded by the HTTP/2 and socket windows.
       assertThat(stats.sentBytes()).isLessThan(64L << 20);
     } finally {
       release.countDown();
@@ -328,7 +330,7 @@ final class GrpcTransportTest extends TransportContract {
 
   @Test
   void aSnapshotInFlightDoesNotHoldUpAHeartbeat() throws Exception {
-    // H26: another connection, so what waits on one stream is not in front of the other.
+    // H26: snapshots use a separate connection, which avoids head-of-line blocking.
     stop(1);
     try (StallingProxy proxy = new StallingProxy(ports.get(2), 100_000)) {
       GrpcTransport sender = create(1, 101, "c1", network);

@@ -11,7 +11,7 @@ import dev.flotilla.proto.admin.v1.StatusRequest;
 import io.grpc.ManagedChannel;
 import org.junit.jupiter.api.Test;
 
-/** Container networks name their hosts with underscores, which no URI may hold. */
+/** Container networks use host names with underscores, which are invalid in the host of a URI. */
 final class HostNameTest {
 
   @Test

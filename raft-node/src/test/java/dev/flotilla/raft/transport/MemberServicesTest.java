@@ -40,7 +40,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Asking for a group's members and changing them, over a real socket. */
+/** Tests querying and changing a group's membership over a real socket. */
 @Timeout(60)
 final class MemberServicesTest {
   private static final ClusterLayout LAYOUT =
@@ -244,7 +244,7 @@ final class MemberServicesTest {
         .build();
   }
 
-  /** Keeps what it is asked; the test answers. */
+  /** Records requests, to which the test then responds. */
   private static final class FakeNode implements PassiveNode {
     final List<ChangeMembersRequest> changes = new CopyOnWriteArrayList<>();
     final List<MemberChangeListener> listeners = new CopyOnWriteArrayList<>();

@@ -45,7 +45,8 @@ final class MethodAccessTest {
   }
 
   /**
-   * With cert-manager no pod has an operator's certificate, and the docs begin the cluster there.
+   * With cert-manager, no pod has an operator's certificate, so the docs bootstrap the cluster from
+   * a balancer's pod.
    */
   @Test
   void aBalancersCertificateBeginsTheCluster() {

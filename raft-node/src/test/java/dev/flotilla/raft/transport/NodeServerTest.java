@@ -50,7 +50,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Over real sockets on the loopback interface. */
+/** Uses real sockets on the loopback interface. */
 @Timeout(60)
 final class NodeServerTest {
   private static final ClusterLayout LAYOUT = ClusterLayout.newBuilder().setClusterId("c1").build();
@@ -322,7 +322,7 @@ final class NodeServerTest {
     return channel;
   }
 
-  /** Answers on a thread of its own, every batch in reverse. */
+  /** Replies from a separate thread, and to the requests of each batch in reverse order. */
   private static final class WorkerNode implements PassiveNode, AutoCloseable {
     private record Work(ClientChannel channel, RequestBatch batch) {}
 
@@ -380,7 +380,7 @@ final class NodeServerTest {
     }
   }
 
-  /** Answers nothing; the test does. */
+  /** Collects the reply channels so that the test can reply. */
   private record HoldingNode(List<ClientChannel> channels) implements PassiveNode {
     @Override
     public void submit(ClientChannel channel, RequestBatch batch) {
@@ -388,7 +388,7 @@ final class NodeServerTest {
     }
   }
 
-  /** A client that sends what it likes. */
+  /** A client that sends arbitrary batches without validation. */
   private final class RawClient implements StreamObserver<ReplyBatch> {
     final Map<Long, Reply> replies = new ConcurrentHashMap<>();
     private final StreamObserver<RequestBatch> requests;

@@ -11,7 +11,7 @@ import dev.flotilla.raft.NodeHandler;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** A node for tests of what is in front of it: it answers only what a test overrides. */
+/** A stub node for transport tests. Calls fail or never complete unless a test overrides them. */
 interface PassiveNode extends NodeHandler {
   @Override
   default void submit(ClientChannel channel, RequestBatch batch) {

@@ -12,7 +12,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Node 1's link to node 2, when both dial. */
+/** Tests node 1's link to node 2 when both nodes dial each other. */
 final class PeerLinkTest {
   private final EmbeddedChannel channel = new EmbeddedChannel();
   private final List<String> events = new ArrayList<>();

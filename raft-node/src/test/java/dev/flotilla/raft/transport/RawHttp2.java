@@ -23,7 +23,10 @@ final class RawHttp2 implements AutoCloseable {
   private final DataOutputStream out;
   private int lastStream = -1;
 
-  /** Allows the server to send no byte of any answer, and does not acknowledge its limits. */
+  /**
+   * Connects with a flow-control window of zero, so the server cannot send response data. Never
+   * acknowledges the server's SETTINGS.
+   */
   RawHttp2(int port) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     out = new DataOutputStream(socket.getOutputStream());

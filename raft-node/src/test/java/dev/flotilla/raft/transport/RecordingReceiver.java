@@ -67,7 +67,7 @@ public final class RecordingReceiver implements Transport.Receiver {
         .toList();
   }
 
-  /** Whether the last thing told about the node's connection is that it stands. */
+  /** Returns whether the node was last reported as connected. */
   public boolean isConnectedTo(int node) {
     return count(new Event.Connected(node)) > count(new Event.Disconnected(node));
   }

@@ -8,7 +8,9 @@ import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Forwards connections on loopback. One that has carried too many bytes stays open, and stalls. */
+/**
+ * A TCP proxy on loopback. After forwarding {@code maxBytes}, a connection stalls but stays open.
+ */
 final class StallingProxy implements AutoCloseable {
   private final ServerSocket server = new ServerSocket(0, 50, InetAddress.getLoopbackAddress());
   private final List<Socket> sockets = new CopyOnWriteArrayList<>();
@@ -20,7 +22,7 @@ final class StallingProxy implements AutoCloseable {
   }
 
   /**
-   * @param delay of each piece that it forwards
+   * @param delay the delay before each chunk is forwarded
    */
   StallingProxy(int targetPort, long maxBytes, Duration delay) throws IOException {
     this.delay = delay;

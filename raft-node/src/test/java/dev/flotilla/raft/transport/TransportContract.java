@@ -18,8 +18,8 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /**
- * What any {@link Transport} does while the network is well: three nodes, each of which may end and
- * come back.
+ * Contract tests for any {@link Transport} on a healthy network, with three nodes that may stop and
+ * restart.
  */
 public abstract class TransportContract {
 
@@ -32,13 +32,13 @@ public abstract class TransportContract {
    */
   protected abstract Transport create(int node) throws Exception;
 
-  /** Where node 1, 2 or 3 is found, or will be. */
+  /** Returns the address of node 1, 2 or 3, even before the node has started. */
   protected abstract String address(int node) throws Exception;
 
   /** Takes the node's transport, which may be closed already, off the network. */
   protected abstract void remove(int node, Transport transport);
 
-  /** Lets time pass until the condition holds; fails when it does not within a fair while. */
+  /** Waits until the condition holds, and fails after a timeout. */
   protected abstract void await(String what, BooleanSupplier condition);
 
   @BeforeEach
@@ -148,7 +148,7 @@ public abstract class TransportContract {
     assertThat(receiver(1).messagesFrom(2)).isEmpty();
   }
 
-  /** A node that is to join a group wants nobody yet: it knows nobody. */
+  /** A node that is about to join a group knows no peers, so it requests no connections. */
   @Test
   final void aNodeThatWantsNobodyIsReachedByThoseThatWantIt() throws Exception {
     for (int passive : List.of(1, 3)) {
@@ -191,7 +191,7 @@ public abstract class TransportContract {
     start(node, List.of(1, 2, 3));
   }
 
-  /** Starts a node that wants these peers. */
+  /** Starts a node that connects to these peers. */
   protected final void start(int node, List<Integer> wanted) throws Exception {
     Transport transport = create(node);
     RecordingReceiver receiver = new RecordingReceiver();
@@ -238,7 +238,10 @@ public abstract class TransportContract {
         () -> receiver(at).messagesFrom(from).size() >= count);
   }
 
-  /** The stream for snapshots connects unannounced, so the first attempts may be refused. */
+  /**
+   * Retries until the message is accepted, because no event signals that the snapshot stream has
+   * connected.
+   */
   protected final void sendBulkUntilTaken(int from, int to, BulkMessage message) {
     await("bulk from " + from + " to " + to, () -> transport(from).sendBulk(to, message));
   }

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * What clients that do not read, or do not finish what they write, cost a node and its other
- * clients (H54), over real sockets.
+ * Tests, over real sockets, that clients which read no replies or send incomplete messages cannot
+ * exhaust a node or starve other clients (H54).
  */
 @Timeout(60)
 final class UnreadRepliesTest {

@@ -5,7 +5,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
 
-/** Builds the replies with which COMMAND INFO, COMMAND DOCS and HELP describe a Redis command. */
+/**
+ * Builds the replies with which COMMAND INFO, COMMAND DOCS and HELP describe a Redis command.
+ *
+ * <p>{@link KeyPositions} says which arguments are keys. {@code Numkeys} means keys after a count,
+ * as in EVAL. {@code FirstAndNumkeys} adds a key before the count, as in ZUNIONSTORE. {@code
+ * FirstAndStoreOption} is a key and an optional destination, as in SORT. {@code ShardedChannels}
+ * are the channels of commands such as SPUBLISH.
+ */
 final class CommandDescriptions {
   private CommandDescriptions() {}
 

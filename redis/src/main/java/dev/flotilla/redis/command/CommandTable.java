@@ -129,6 +129,7 @@ public final class CommandTable {
      *
      * @param usage the name and the syntax, such as {@code SET key value [NX | XX]} or {@code
      *     CLIENT|SETNAME name}
+     * @param traits the command's flags and other declared properties
      * @see CommandSpec
      */
     public Builder add(

@@ -47,6 +47,8 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
             () -> {
               throw new IllegalStateException("a reader writes no page");
             });
+    // The transfer decodes the stored pages into elements. run() repeats the read until no page is
+    // missing.
     ElementTransfer transfer = ElementTransfer.of(item.type(), view, key);
     return Optional.of(view.run(() -> transfer.page(from, from + count)));
   }

@@ -24,7 +24,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class CollectionReader {
   private final ByteString key;
+
+  /**
+   * The key's type, expiry time and value when the reader was opened. A collection's value is the
+   * root of its B+tree.
+   */
   private final Item initialItem;
+
   private final long revision;
   private final RemoteKey view;
   private final List<Element> buffered = new ArrayList<>();
@@ -79,6 +85,7 @@ public final class CollectionReader {
   /**
    * Opens a reader, or returns empty if the key does not exist.
    *
+   * @param cluster sends a request to the cluster and waits for the response
    * @param answer the response to {@link #request}
    */
   public static Optional<CollectionReader> open(

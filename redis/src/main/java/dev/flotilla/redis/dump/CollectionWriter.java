@@ -48,9 +48,12 @@ public final class CollectionWriter {
             .setValue(StoredCollection.IMPORT_PLACEHOLDER)
             .setTtlMillis(PLACEHOLDER_TTL_MILLIS);
     KvAnswer answer = send(cluster, step.setCondition(firstCondition(cluster, root)));
+    // cause() unwraps the failure of the transaction's only operation.
     if (DumpException.cause(answer) instanceof KvAnswer.ConditionFailed) {
       return false;
     }
+    // The first request has dropped the key's old pages. Later requests keep the pages written so
+    // far.
     step.setKeepParts(true).setCondition(nextCondition(answer));
     try {
       for (long bytes = 0; parts.hasNext(); ) {

@@ -109,6 +109,7 @@ public sealed interface Element {
   /**
    * A consumer of a group.
    *
+   * @param seenAtMillis the time of the consumer's last attempt to read or claim entries
    * @param activeAtMillis the time of the consumer's last successful read or claim, or -1 if there
    *     was none
    */

@@ -33,6 +33,10 @@ interface ElementTransfer {
   /** Returns the first step of reading all elements. */
   Supplier<Step> begin();
 
+  /**
+   * Returns the metadata besides the elements, such as a stream's last ID, or null if there is
+   * none.
+   */
   default @Nullable CollectionHeader header() {
     return null;
   }
@@ -56,6 +60,7 @@ interface ElementTransfer {
   /**
    * Returns the implementation for a key type.
    *
+   * @param view the transactional view through which the key is read and written
    * @throws DumpException if the type was introduced by a later release
    */
   static ElementTransfer of(KeyType type, KeyView view, ByteString key) {

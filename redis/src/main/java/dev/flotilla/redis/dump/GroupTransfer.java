@@ -16,9 +16,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Converts between a stream's consumer groups and {@link Element}s, for export and import. A
- * group's last delivered ID is read before its pending entries. If consumers are active during an
- * export, the copy may therefore redeliver an entry, but never loses one.
+ * Converts between a stream's consumer groups and {@link Element}s, the format-independent records
+ * that exports and imports transfer. A group's last delivered ID is read before its pending
+ * entries. If consumers are active during an export, the copy may therefore redeliver an entry, but
+ * never loses one.
  *
  * @param initialHeader the stream's header at the start of the read
  */

@@ -74,6 +74,10 @@ final class RemoteKey extends TreeView {
     return new KvRequest.Txn(List.of(readOperation(key, parts)));
   }
 
+  /**
+   * Builds a read of the root and the given pages. Without {@code anyType}, only strings can be
+   * read.
+   */
   static Command readOperation(ByteString key, List<Long> parts) {
     return Command.newBuilder()
         .setRead(Read.newBuilder().setKey(key).setAnyType(true).addAllParts(parts))
@@ -113,6 +117,7 @@ final class RemoteKey extends TreeView {
       usedParts.clear();
       toPrefetch.clear();
 
+      // Without keepParts, a put drops the key's existing pages.
       write = Put.newBuilder().setKey(key).setKeepParts(item != null);
       T result;
       try {

@@ -43,6 +43,9 @@ public final class RemoteSteps {
     for (int attempt = 0; attempt < MAX_ATTEMPTS; attempt++) {
       CommandResult read = RemoteKey.resultOf(cluster.apply(CollectionReader.request(key)));
       Item item = RemoteKey.itemOf(read);
+      // The item is the tree's root, or null if the key is absent. The view fetches the other
+      // pages, and buffers the step's changes as one Put, whose value stays empty if nothing is
+      // written.
       RemoteKey view = new RemoteKey(cluster, key, item, random);
       Optional<T> result = view.run(() -> attempt(step, view));
       if (view.pendingWrite().getValue().isEmpty()) {

@@ -19,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * import. Each read step returns a chunk of elements and the next step: first the entries, then the
  * consumer groups. Reading stops at the ID that was last when the read started, so that concurrent
  * writers cannot prolong it indefinitely.
+ *
+ * @param view the key-value storage that holds the stream
  */
 record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
   @Override
@@ -59,6 +61,7 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
     return TreeStream.open(view, key).groups().count();
   }
 
+  /** Returns the entries whose ranks are in {@code [from, to)}. */
   @Override
   public CollectionPage page(long from, long to) {
     return CollectionPage.of(TreeStream.open(view, key), from, to, StreamTransfer::toElement);

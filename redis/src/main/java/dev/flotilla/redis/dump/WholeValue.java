@@ -49,7 +49,8 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
   public void write(KeyView view, ByteString key) {
     ElementTransfer transfer = ElementTransfer.of(type, view, key);
     transfer.add(elements, header);
-    // A page's size() is the element count of the whole key, even if the page is empty.
+    // page(0, 0) is an empty range of elements, whose size() is still the element count of the
+    // whole key.
     if (header == null && transfer.page(0, 0).size() != elements.size()) {
       throw new DumpException("an element comes twice");
     }

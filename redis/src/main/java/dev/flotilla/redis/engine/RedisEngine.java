@@ -74,8 +74,9 @@ public final class RedisEngine {
    *     random generator
    * @param maxValueBytes supplies the cluster's value size limit, which may increase; called from
    *     any thread
-   * @param largeJobs the limits for jobs (commands, MULTIs or scripts) that are too large for an
-   *     ordinary transaction
+   * @param largeJobs the limits for commands, MULTIs and scripts that are too large to run
+   *     optimistically, and lock their keys instead
+   * @param events the metrics listener
    */
   public RedisEngine(
       KvService router,

@@ -8,7 +8,10 @@ import dev.flotilla.redis.view.CommandError;
 import java.math.BigDecimal;
 import java.math.RoundingMode;
 
-/** A geographic location in degrees. As in Redis, distances assume a spherical Earth. */
+/**
+ * A geographic location in degrees. As in Redis, distances assume a spherical Earth. A point is
+ * stored as a sorted set's score: the geohash of the smallest grid cell that contains it.
+ */
 record GeoPoint(double longitude, double latitude) {
   static final double EARTH_RADIUS_METERS = 6372797.560856;
   static final double MAX_LONGITUDE = 180;

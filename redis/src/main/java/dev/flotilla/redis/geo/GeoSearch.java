@@ -54,7 +54,10 @@ final class GeoSearch {
   private final Form form;
   private final boolean mayStore;
   private final Options options;
+
+  /** The sorted set to search, whose scores are geohashes. */
   private final TreeZSet set;
+
   private @Nullable ByteString destination;
   private @Nullable Origin origin;
   private GeoPoint center = new GeoPoint(0, 0);

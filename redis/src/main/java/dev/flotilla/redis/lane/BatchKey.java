@@ -10,10 +10,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state of one key in an optimistically executed batch of jobs (Redis commands or MULTI
  * blocks): what was read from the cluster, and what the current run has written. A run is one
- * execution of the jobs, which is repeated if they need data that has not been read yet. A key may
- * have parts, which are numbered sub-records such as the pages of a collection's B+tree. A large
- * job is one that exceeds the limits of an ordinary transaction, and locks its keys instead of
- * validating them at commit.
+ * execution of the jobs, which is repeated if they need data that has not been read yet.
+ *
+ * <p>An {@link Item} is a key's type, value and expiry time. A key may also have parts, which are
+ * numbered sub-records such as the pages of a collection's B+tree. A large job is too big to commit
+ * in one step, and locks its keys instead of validating them at commit.
  */
 final class BatchKey {
   /**

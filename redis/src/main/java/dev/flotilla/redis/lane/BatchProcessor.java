@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * share keys or connections) with optimistic concurrency control. Each attempt reads the keys, runs
  * the jobs and commits, and failed attempts are retried until the deadline. A run that needs an
  * unread record is discarded, and repeated after another round of reads. A job that exceeds the
- * limits of one transaction is handed off as a large job, which uses two-phase locking.
+ * limits of one transaction is handed off as a large job, which uses two-phase locking; all other
+ * jobs are called ordinary.
  */
 final class BatchProcessor {
   /**
@@ -52,7 +53,9 @@ final class BatchProcessor {
 
   private static final Logger LOG = LoggerFactory.getLogger(BatchProcessor.class);
 
+  /** The services and caches that all lanes of the balancer share. */
   private final LaneContext context;
+
   private final Committer committer;
   private final LargeJobQueue largeJobs;
   private final LaneBatch batch;
@@ -246,7 +249,7 @@ final class BatchProcessor {
 
   /**
    * Chooses the step that follows a run. A stale page is a B+tree page that changed between two
-   * reads of its collection.
+   * reads of its collection. The workspace holds the run's loaded keys and buffered writes.
    */
   private void afterRun(BatchReader reader, LaneRun run) {
     BatchWorkspace workspace = run.workspace;

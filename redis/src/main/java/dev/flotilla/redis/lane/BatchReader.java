@@ -81,8 +81,8 @@ final class BatchReader {
   final ReadSet reads;
 
   /**
-   * Whether one connection has standalone read commands on several keys, which must not take effect
-   * out of order.
+   * Whether one connection has plain reads (read commands outside a MULTI or script) of several
+   * keys, which must not take effect out of order.
    */
   final boolean orderedReads;
 
@@ -261,9 +261,9 @@ final class BatchReader {
   }
 
   /**
-   * Sends the next read request, whose form depends on the feature level (the cluster-wide format
-   * version). A request holds a limited number of keys and parts (sub-records of a key, such as
-   * B+tree pages). An "ordered" transaction reads a snapshot across groups.
+   * Sends the next read request, whose size limit and options depend on the feature level (the
+   * cluster-wide format version). A request holds a limited number of keys and parts (sub-records
+   * of a key, such as B+tree pages). An "ordered" transaction reads a snapshot across groups.
    */
   private void readFromLeaders(Consumer<Outcome> next) {
     List<Command> ops =

@@ -28,8 +28,8 @@ import org.jspecify.annotations.Nullable;
  * use a workspace at a time.
  *
  * <p>A <i>plain read</i> is a single read-only command outside a MULTI or script. A <i>large
- * job</i> exceeds the limits of an ordinary transaction, and locks its keys instead of validating
- * them.
+ * job</i> exceeds the size limits of an optimistic transaction ({@code ORDINARY}), and locks its
+ * keys instead of validating them.
  */
 final class BatchWorkspace {
   /**
@@ -66,6 +66,7 @@ final class BatchWorkspace {
   /** The reason why a job's blocking read failed, or null if none has failed. */
   BatchReader.@Nullable Outcome readFailure;
 
+  // The lookups of existing and of absent keys, as Redis's INFO counts them.
   int keyspaceHits;
   int keyspaceMisses;
 

@@ -40,6 +40,8 @@ public final class CachedRun {
     }
     // Fill the read set from the lookup, as a consistent snapshot.
     reads.accept(keys, lookup, true);
+    // The workspace is the commands' private view of the keys, and a LaneRun executes the jobs on
+    // it.
     BatchWorkspace workspace = new BatchWorkspace(context, reads, null, jobs, random.nextLong());
     // The tier is the kind of thread that the commands need.
     if (workspace.tier != ExecutionTier.EVENT_LOOP) {
@@ -54,8 +56,9 @@ public final class CachedRun {
     }
     List<Reply> replies = new ArrayList<>(jobs.size());
     for (Job job : jobs) {
-      // Only the lanes can validate a reply with a commit, report a denied access, or audit keys
-      // that the command's arguments do not name.
+      // Fall back to the lanes if the reply is valid only once a commit has validated its reads, if
+      // a denied access must be reported, or if the audit log needs keys that the arguments do not
+      // name.
       if (!job.result.independentOfCommit
           || job.result.deniedAccess != null
           || !job.result.undeclaredAccesses.isEmpty()) {

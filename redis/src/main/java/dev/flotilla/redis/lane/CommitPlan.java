@@ -29,9 +29,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the transaction that commits an optimistically executed batch of Redis commands: the
  * batch's writes, and the revision checks that validate its read set. The first operation's Raft
- * group is the primary of the two-phase commit. A write may edit parts (sub-records of a key, such
- * as the pages of a collection's B+tree), and may carry a note (encoded keyspace events for the
- * key's watchers).
+ * group is the primary of the two-phase commit.
+ *
+ * <p>A {@link BatchKey} holds the item that was read as {@code stored}, and the batch's uncommitted
+ * write, if any, as {@code version}. Its change revision is that of the last change to the stored
+ * value or expiry, or 0 for an absent key.
+ *
+ * <p>A write may edit parts, which are sub-records of a key, such as the pages of a collection's
+ * B+tree. It may also carry a note, which encodes keyspace events for the key's watchers.
  */
 final class CommitPlan {
   private final ReadSet reads;

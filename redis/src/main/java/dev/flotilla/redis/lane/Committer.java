@@ -43,7 +43,9 @@ final class Committer {
    */
   private record SharingKey(BitSet groups, boolean awaitsOutcome) {}
 
+  /** The services and caches that all batches of this balancer share. */
   private final LaneContext context;
+
   private final long[] recentHashes = new long[RECENT_KEYS];
   private final long[] recentNanos = new long[RECENT_KEYS];
   private final GroupCommit<SharedCommit.Member> singleKeyWrites;

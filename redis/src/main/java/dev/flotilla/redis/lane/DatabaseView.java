@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * miss) requests it and discards the current run of the batch, which is repeated later.
  *
  * <p>A part is a numbered sub-record of a key, such as a page of a collection's B+tree, and a stamp
- * is the random ID of one version of a page.
+ * is the random ID of one version of a page. A key's {@code version} is its newest buffered write,
+ * or null if this run has not written the key.
  */
 class DatabaseView implements KeyView {
   final BatchWorkspace workspace;

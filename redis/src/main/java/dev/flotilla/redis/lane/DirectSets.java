@@ -58,6 +58,8 @@ public final class DirectSets {
    * Sends a command whose permissions have been checked, or returns false if the command needs a
    * lane. The connection must not start another command until the result is delivered on its event
    * loop.
+   *
+   * @param source the state of the command's connection
    */
   public boolean trySend(Invocation command, JobSource source, Consumer<JobResult> onResult) {
     if (command.plainSet() == null
@@ -75,6 +77,8 @@ public final class DirectSets {
   private final class Request implements RetryPolicy {
     private final List<PendingSet> sets;
     private final BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
+
+    /** The result that all successful SETs share. The argument is a Redis database number. */
     private final JobResult success = new JobResult(0);
 
     /**

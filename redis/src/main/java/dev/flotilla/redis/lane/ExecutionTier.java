@@ -14,8 +14,8 @@ enum ExecutionTier {
   /** Runs on the worker threads for long jobs, and is not batched with other jobs. */
   LONG_WORKER(Long.MAX_VALUE, Long.MAX_VALUE),
   /**
-   * Runs like {@link #LONG_WORKER}, but blocks on each record that is not loaded yet, instead of
-   * restarting after the record is read.
+   * Runs like {@link #LONG_WORKER}, but blocks while a key or page is fetched from the nodes. In
+   * the other tiers, the job restarts after the fetch.
    */
   BLOCKING_WORKER(Long.MAX_VALUE, Long.MAX_VALUE);
 

@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Performs active expiration of hash fields, for the hashes that no command accesses. The reclaimer
  * polls each Raft group for due keys (hashes with expired fields), and submits an internal command
- * for each as an ordinary job to the lanes (the queues in which commands are batched and
+ * for each to the lanes (the queues in which commands, called jobs there, are batched and
  * committed). Every balancer does this independently, and competing jobs merely conflict.
  *
  * <p>Each response says when to poll next. The poll is brought forward when a command on this
@@ -128,6 +128,7 @@ public final class FieldReclaimer {
     // Each job needs a source, which normally represents a client's connection.
     JobSource source = new JobSource();
     source.reclaimsExpiredFields = true;
+    // The nulls mean that the job has no WATCHed keys, and nothing to wait for.
     lanes.add(
         new Job(source, List.of(command), database, null, result -> reply.complete(result.reply())),
         null);

@@ -16,8 +16,10 @@ import org.jspecify.annotations.Nullable;
  * commit of this balancer. A commit holds the writes of several Redis commands, which the group
  * cannot distinguish, so under a full quota it rejects every commit that may add bytes. For the
  * next second the balancer checks each command against the quota itself and flags its commits as
- * checked. After that it probes the quota by sending an unchecked commit. A quota that rejects even
- * a checked commit is <i>overfull</i>, which makes the balancer's check stricter.
+ * checked. After that it probes the quota by sending an unchecked commit.
+ *
+ * <p>The balancer's check lets a command add data if it also removes some. A quota that rejects
+ * even a checked commit is <i>overfull</i>, which ends that exception.
  */
 final class FullQuotas {
   private static final long REJECTION_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -30,8 +32,8 @@ final class FullQuotas {
   private record Rejection(QuotaState state, long nanos) {}
 
   /**
-   * Tracks how commands move elements between keys that serve as task queues. Moves in a cycle,
-   * such as those of retried tasks, drain no queue, so quota checks let them add only little data.
+   * Detects elements that cycle among task queues. A command that drains a queue is exempt from a
+   * full quota, but a move within a cycle drains nothing, and may add only little data.
    */
   final QueueFlows flows;
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The atomic unit of Redis work: one command, or a whole MULTI block. A job waits in a lane (a
  * queue of jobs that share keys or connections), and runs optimistically as part of a batch,
- * possibly several times. A job that exceeds the limits of an ordinary transaction runs again as a
+ * possibly several times. A job that exceeds a batch's size or memory limits runs again as a
  * <i>large job</i>, which locks its keys.
  */
 public final class Job {
@@ -65,9 +65,9 @@ public final class Job {
   List<Lane.Assignment> assignments = List.of();
 
   /**
-   * The job's keys that earlier jobs have occupied without a break since the lane first had to skip
-   * this job, or null before that. Once each key has been free and the list is empty, later jobs on
-   * this job's keys may no longer overtake it, which prevents starvation.
+   * The keys that earlier jobs have occupied continuously since the lane first skipped this job
+   * because its keys were busy, or null before that. Once the list is empty, later jobs on this
+   * job's keys may no longer overtake it, which prevents starvation.
    */
   @Nullable List<Lane.Assignment> initialBlockers;
 
@@ -254,7 +254,10 @@ public final class Job {
     return watched == null && commands.getFirst().spec().has(CommandFlag.BLOCKING);
   }
 
-  /** Returns whether the job is a single read-only command, which a commit need not validate. */
+  /**
+   * Returns whether the job is a probe or a single read-only command. Such a job normally takes
+   * effect when its keys are read, so that the batch's commit need not validate them.
+   */
   boolean isPlainRead() {
     return isProbe || (!isMultiOrScript() && !commands.getFirst().writes());
   }

@@ -24,7 +24,13 @@ final class JobAccess {
   @Nullable JobTrace trace;
 
   KeyPermissions permissions = KeyPermissions.ALL;
+
+  /**
+   * Whether the running command counts towards the keyspace hits and misses, as read-only commands
+   * do.
+   */
   boolean countsLookups;
+
   long bytesTouched;
 
   /** The bytes that the job's scripts have read, or null if the job runs no script. */
@@ -45,6 +51,7 @@ final class JobAccess {
     this.result = job.result;
     this.scriptReads = job.runsScript ? new ScriptReads() : null;
     boolean notifies = workspace.context.notifications.wantsKeyspaceEvents() && job.mayWrite();
+    // A job's source is its connection, or the background task that removes expired hash fields.
     this.trace =
         notifies || job.source.tracksKeys || job.source.reclaimsExpiredFields
             ? new JobTrace(workspace, job)

@@ -43,6 +43,9 @@ import org.jspecify.annotations.Nullable;
  * the loaded keys and buffers the writes. A run that misses (needs data which is not loaded) is
  * discarded, and repeated once the data has been read. Commands are checked against the feature
  * level, the cluster-wide version that enables new formats.
+ *
+ * <p>A job is large if it exceeds the limits of one transaction and therefore locks its keys. Only
+ * then does the workspace have a {@code largeJobMemory}, which accounts for the job's memory.
  */
 final class JobContext extends DatabaseView implements CommandContext {
   private static final Reply NOT_READ = Reply.error("ERR not read yet");
@@ -67,8 +70,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   /**
    * Predicts the replies of a script's commands on unread keys, so that a discarded run continues
-   * and reveals more keys. Null unless the job is large, that is, exceeds an ordinary transaction
-   * and locks its keys.
+   * and reveals more keys. Null unless the job is large.
    */
   private final @Nullable ReplyPredictor predictor;
 
@@ -476,6 +478,8 @@ final class JobContext extends DatabaseView implements CommandContext {
   /**
    * Publishes a message by writing it to the replicated message log. Channel permissions are
    * checked on a key that represents the channel.
+   *
+   * @param isSharded whether the command is SPUBLISH rather than PUBLISH
    */
   @Override
   public long publish(ByteString channel, ByteString message, boolean isSharded) {

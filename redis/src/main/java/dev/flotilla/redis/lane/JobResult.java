@@ -73,7 +73,9 @@ public final class JobResult {
   }
 
   /**
-   * Returns whether the rest of the pipeline must not run, because the client may send it again.
+   * Returns whether the rest of the pipeline must not run, because the client may send it again. A
+   * client that has stopped sending may have disconnected, and may then resend even a job whose
+   * outcome is unknown.
    */
   public boolean endsPipeline(JobSource source) {
     return outcome.isTransientFailure()
@@ -95,6 +97,7 @@ public final class JobResult {
     return deniedAccess;
   }
 
+  /** Returns the breakdown of the job's latency into phases, or null if there is none. */
   public @Nullable PhaseTimer timer() {
     return timer;
   }

@@ -8,7 +8,10 @@ import com.google.protobuf.ByteString;
  * connection's event loop writes only the volatile fields.
  */
 public final class JobSource {
-  /** Binds the connection to a lane for as long as it has jobs there. */
+  /**
+   * Binds the connection to a lane for as long as it has jobs there. Keys are bound by the same
+   * class, whose key name is empty for a connection.
+   */
   final Lane.Assignment assignment = new Lane.Assignment(ByteString.EMPTY);
 
   /**

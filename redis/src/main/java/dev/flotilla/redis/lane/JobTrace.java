@@ -37,7 +37,9 @@ final class JobTrace {
   private record PriorState(
       BatchKey.@Nullable Version version, boolean existed, List<KeyEvent> reported) {}
 
+  /** The batch's reads and buffered writes. */
   private final BatchWorkspace workspace;
+
   private final Job job;
   private final Set<BatchKey> accessedKeys = new LinkedHashSet<>();
 
@@ -119,6 +121,10 @@ final class JobTrace {
     return before;
   }
 
+  /**
+   * Records an event that the running command raises explicitly, besides the one that its
+   * definition declares.
+   */
   void report(ByteString name, KeyEvent event) {
     capturePriorState(workspace.reads.key(name)).reported.add(event);
   }

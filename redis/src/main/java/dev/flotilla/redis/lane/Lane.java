@@ -198,9 +198,10 @@ final class Lane {
   }
 
   /**
-   * Defers a job. Jobs of other connections may overtake it, with two exceptions: blocking commands
-   * keep their order, and a job is no longer overtaken once each key that first blocked it ({@code
-   * initialBlockers}) has been free, because it could starve.
+   * Defers a job. Jobs of other connections may overtake it, with two exceptions. Blocking commands
+   * keep their order. And a job whose keys are busy in turn could starve, so {@code
+   * initialBlockers} tracks the keys that have been busy ever since the job was first deferred.
+   * Once none is left, no job may overtake it on any of its keys.
    */
   private void defer(Job job, Assignment blocker) {
     barriers = deferred.isEmpty() ? new LinkedHashMap<>() : barriers;
@@ -234,8 +235,8 @@ final class Lane {
 
   /**
    * Returns whether one of the lane's optimistic commits has recently conflicted with another
-   * writer. The lane's batches then reserve the keys they read, which keeps younger batches from
-   * writing those keys.
+   * writer. The lane's batches then reserve the keys they read, which keeps batches that started
+   * later from writing those keys.
    */
   boolean reservesKeys(long nowNanos) {
     return lastConflictNanos != null && nowNanos - lastConflictNanos < RESERVE_AFTER_CONFLICT_NANOS;

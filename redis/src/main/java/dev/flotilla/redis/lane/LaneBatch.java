@@ -34,6 +34,10 @@ final class LaneBatch implements RetryPolicy {
   private static final int UNKNOWN_GROUP = 0;
   private static final int IN_DOUBT = -1;
 
+  /**
+   * Tracks the batch's age and failures. Its {@code timer} breaks the batch's latency down into
+   * phases.
+   */
   final BatchDeadline deadline;
 
   /**

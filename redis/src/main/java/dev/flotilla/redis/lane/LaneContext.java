@@ -32,9 +32,9 @@ import java.util.random.RandomGenerator;
 
 /**
  * The services and caches shared by all lanes of one balancer. A lane is a queue of jobs (Redis
- * commands or MULTI blocks) that share keys and run as one batch. A large job exceeds the limits of
- * an ordinary transaction. Those limits depend on the feature level, the cluster-wide version that
- * enables new formats.
+ * commands or MULTI blocks) that share keys and run as one optimistic batch. A large job exceeds a
+ * batch's limits, and locks its keys instead. Those limits depend on the feature level, the
+ * cluster-wide version that enables new formats.
  */
 public final class LaneContext {
   /**
@@ -54,6 +54,7 @@ public final class LaneContext {
   /** The clocks, the event loop and the worker threads. */
   final EngineEnvironment environment;
 
+  /** The metrics listener. */
   final EngineEvents events;
 
   /** Lists a database's keys for commands such as SCAN and KEYS. */

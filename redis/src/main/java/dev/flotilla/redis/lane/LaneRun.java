@@ -83,7 +83,8 @@ final class LaneRun {
     JobAccess access = new JobAccess(workspace, job);
     try {
       result.reply = new JobContext(workspace, job, access, quotas).run();
-      // A probe is a trial run that only checks whether a command would block, and must not write.
+      // A probe is a read-only trial run that checks whether a command would block. If the command
+      // writes, it must run again without being a probe.
       if (job.isProbe && workspace.writes.hasWritten()) {
         workspace.writes.rollBack(start);
         result.needsRegularRun = true;

@@ -19,9 +19,11 @@ public final class LaneScheduler {
 
   private final LaneContext context;
   private final Lanes lanes;
+
+  /** Sends the writes of all batches to the cluster. */
   private final Committer committer;
 
-  /** Runs the jobs that exceed the limits of an ordinary transaction. */
+  /** Runs the jobs that need too much memory or data for a batch's transaction, one at a time. */
   private final LargeJobQueue largeJobs;
 
   private final List<LaneBatch> started = new ArrayList<>();
@@ -62,8 +64,8 @@ public final class LaneScheduler {
   }
 
   /**
-   * Takes over a plain SET that was sent directly to its Raft group, bypassing the lanes, and has
-   * failed.
+   * Takes over a SET that has failed on the fast path, which bypasses the lanes for SETs with no
+   * option but a TTL.
    */
   void addFailed(Job job, Failed failure, BatchDeadline deadline) {
     newProcessor(new LaneBatch(context, lanes, lanes.assign(job), List.of(job), deadline))

@@ -34,7 +34,11 @@ final class Lanes {
     this.onReady = onReady;
   }
 
-  /** Returns the job's lane, to which its keys and connection belong until {@link #release}. */
+  /**
+   * Returns the job's lane, to which its keys and connection belong until {@link #release}. {@code
+   * job.source} is the connection. An assignment binds a key or connection to a lane, and counts
+   * its unfinished jobs.
+   */
   Lane assign(Job job) {
     Map<ByteString, Lane.Assignment> byKey = job.isProbe ? probedKeys : keys;
     job.assignments = new ArrayList<>(job.keys.size());

@@ -26,7 +26,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits a large job: a Redis command, MULTI or script that exceeds the limits of an ordinary
+ * Commits a large job: a Redis command, MULTI or script that is too big for an optimistic
  * transaction and has run under two-phase locking. The writes are sent in steps. First the changed
  * B+tree pages of collections are staged (stored, but not yet visible), then the keys are prepared,
  * and finally one Commit request decides the transaction.
@@ -175,6 +175,11 @@ final class LargeCommit {
     return !messages.isEmpty();
   }
 
+  /**
+   * Sends all steps.
+   *
+   * @param reader has locked the keys that the job read, and also locks those that it only writes
+   */
   CompletableFuture<?> send(LockingReader reader) {
     if (writes.isEmpty() && messages.isEmpty()) {
       // A read-only job only verifies that it has held its locks without interruption.

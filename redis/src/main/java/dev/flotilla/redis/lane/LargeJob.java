@@ -29,9 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Executes a job (a Redis command, MULTI or script) that exceeds the limits of an ordinary
- * transaction, using two-phase locking. Each round locks and reads the records known to be needed
- * and then runs the job, until a run finds no record missing. A record is a key or a page of a
+ * Executes a job (a Redis command, MULTI or script) that is too big for an optimistic transaction,
+ * using two-phase locking instead. Each round locks and reads the records known to be needed and
+ * then runs the job, until a run finds no record missing. A record is a key or a page of a
  * collection's B+tree. Once started, the job continues even if its client disconnects, because the
  * job of a client that always times out first could otherwise never complete.
  *

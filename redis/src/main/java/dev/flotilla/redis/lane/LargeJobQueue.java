@@ -11,11 +11,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Runs a balancer's large jobs (Redis commands, MULTIs or scripts that exceed the limits of an
- * ordinary transaction) one at a time, because each may use half of the heap. Large commands and
- * replies that connections have buffered count against the same budget. If other connections occupy
- * much of it, a job waits briefly and then runs with what is left. If that proves too little, the
- * job waits for the full budget.
+ * Runs a balancer's large jobs (Redis commands, MULTIs or scripts that are too big for an
+ * optimistic transaction, and lock their keys instead) one at a time, because each may use half of
+ * the heap. Large commands and replies that connections have buffered count against the same
+ * budget. If other connections occupy much of it, a job waits briefly and then runs with what is
+ * left. If that proves too little, the job waits for the full budget.
  */
 final class LargeJobQueue {
   private static final long BRIEF_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -24,6 +24,7 @@ final class LargeJobQueue {
 
   private record QueuedJob(LaneBatch batch, Job job, boolean needsAllMemory, long sinceNanos) {}
 
+  /** The services and settings that all Redis commands of this balancer share. */
   private final LaneContext context;
 
   /**

@@ -68,6 +68,7 @@ final class ListedKeys implements DatabaseKeys {
     return names(query, fetchListing(query, false));
   }
 
+  /** Returns the first keys with the prefix in byte order, starting at {@code from}. */
   @Override
   public List<ByteString> first(ByteString prefix, ByteString from, int limit) {
     ByteString base = RedisKeys.prefix(database);

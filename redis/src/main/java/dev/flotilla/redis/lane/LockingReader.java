@@ -19,10 +19,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fills the read set of a large job (a Redis command, MULTI or script that exceeds the limits of an
- * ordinary transaction) under two-phase locking. Each key is locked before it is read, so nothing
- * that the job has read can change, and the B+tree pages of collections can be evicted and read
- * again.
+ * Fills the read set of a large job under two-phase locking. A job is a Redis command, MULTI or
+ * script, and is large if it exceeds the size limits of the default, optimistic execution. Each key
+ * is locked before it is read, so nothing that the job has read can change, and the B+tree pages of
+ * collections can be evicted and read again.
  */
 final class LockingReader {
   /**

@@ -232,9 +232,10 @@ final class ReadSet {
   }
 
   /**
-   * Serves pending reads speculatively, and returns whether any was served. If a request is needed
-   * anyway, only the records cached by this balancer's own commits are used, because such a commit
-   * may still hold the key's lock.
+   * Serves pending reads speculatively, and returns whether any was served. If some key is not
+   * cached, a request is needed anyway, and reads the other keys too. The exception is a key that
+   * this balancer's own commit has cached, because a read could have to wait for that commit's
+   * lock.
    */
   boolean speculate(SpeculativeReads speculativeReads, long nowNanos) {
     int before = pendingKeys.size();

@@ -21,6 +21,7 @@ final class SpeculativeReads {
   private static final int MAX_CONFLICTS = 512;
   private static final long CONFLICT_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
+  /** The balancer's read cache. */
   private final RollCalls cache;
 
   /** The time of each key's most recent conflict with another writer, oldest first. */

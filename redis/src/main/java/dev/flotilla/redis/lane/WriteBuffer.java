@@ -18,11 +18,14 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Buffers the writes of one execution of a batch (Redis jobs that commit together) in its {@link
- * BatchKey}s (each key's stored and uncommitted state), and keeps an undo log with savepoints to
- * roll back a command or a whole job (a command or MULTI block). A write changes a key or one of
- * its parts (numbered sub-records, such as B+tree pages). A large job, which exceeds the limits of
- * an ordinary transaction, is bounded by its memory budget instead of {@link #MAX_BYTES}.
+ * Buffers the writes of one execution of a batch of jobs that commit together. A job is a Redis
+ * command or MULTI block. An undo log with savepoints can roll back a command or a whole job.
+ *
+ * <p>A {@link BatchKey} holds a key's stored state and its uncommitted version. A write changes a
+ * key or one of its parts, which are numbered sub-records such as B+tree pages.
+ *
+ * <p>An ordinary batch runs optimistically, and is bounded by {@link #MAX_BYTES}. A job that is too
+ * big for that is rerun as a large job, which locks its keys and is bounded by a memory budget.
  */
 final class WriteBuffer {
   /**

@@ -94,7 +94,8 @@ public final class LargeAttempt {
    *
    * @param router sends each step to the leader of the group that owns its slot
    * @param stepRecords the maximum number of records in one request
-   * @param startMillis the start time of the transaction's first attempt
+   * @param startMillis the start time of the transaction's first attempt; of two conflicting large
+   *     transactions, the younger aborts
    */
   public LargeAttempt(
       KvService router,

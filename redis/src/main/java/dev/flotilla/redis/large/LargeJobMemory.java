@@ -6,9 +6,10 @@ import dev.flotilla.redis.view.RedisLimit;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates the heap usage of one run of a large job (a Redis command, MULTI or script that exceeds
- * the limits of an ordinary transaction), and fails the job before it exceeds its budget. An
- * instance is confined to the thread that runs the job.
+ * Estimates the heap usage of one run of a large job (a Redis command, MULTI or script that has
+ * exceeded the ordinary, fixed size limits, and is rerun with a budget that grows with the heap).
+ * Fails the job before it exceeds that budget. An instance is confined to the thread that runs the
+ * job.
  */
 public final class LargeJobMemory implements JobLimits {
   /** The heap overhead per element while a command collects elements and builds its reply. */

@@ -23,10 +23,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends the items of a large transaction, such as locks or writes, to the Raft groups that own
- * their slots, in steps (idempotent requests of bounded size). Each group receives one step at a
- * time, so that other clients' commands can run in between. Items that a group cannot accept are
- * partitioned again after a backoff, so that the delivery follows failovers and slot migrations.
+ * Sends the items, such as locks or writes, of a transaction that is too large for one log entry to
+ * the Raft groups that own their slots. The items travel in steps, which are idempotent requests of
+ * bounded size. Each group receives one step at a time, so that other clients' commands can run in
+ * between. Items that a group cannot accept are partitioned again after a backoff, so that the
+ * delivery follows failovers and slot migrations.
  */
 abstract class StepDelivery<T> {
   /** The time without a successful step after which the delivery fails. */
@@ -180,6 +181,7 @@ abstract class StepDelivery<T> {
       if (reason != null) {
         return Failed.notApplied(step.group(), step.term(), reason.code(), reason.message());
       }
+      // IN_PROGRESS means that work remains, which accept() handles.
       if (!step.isOk() && step.result().getStatus() != Status.STATUS_IN_PROGRESS) {
         throw AttemptFailure.of(step);
       }

@@ -79,8 +79,8 @@ public final class KeyspaceStatistics {
   }
 
   /**
-   * Stores the result of a round. A failed round is ignored, because a partial sum would look like
-   * data loss.
+   * Stores the result of a round, whose responses all match one epoch (version) of the slot table.
+   * A failed round is ignored, because a partial sum would look like data loss.
    */
   private synchronized void onRoundFinished(EpochRound.@Nullable Result<KvAnswer> round) {
     refreshing = null;

@@ -97,7 +97,10 @@ final class ScanCursors {
         ClusterTimeouts.callOptions(router));
   }
 
-  /** Records that the call with this cursor has reached the end of its scan. */
+  /**
+   * Records that the call with this cursor has reached the end of its scan. The scan's last cursor
+   * then counts as superseded (moved past).
+   */
   synchronized void end(String user, long number) {
     UserCursors cursors = users.get(user);
     if (cursors != null && number != 0) {

@@ -45,7 +45,7 @@ public final class FunctionLibraries {
 
   /**
    * Stores a library as FUNCTION LOAD REPLACE does, and returns its name. The cluster's feature
-   * level (its format version) must be at least 6.
+   * level (its format version) must be at least 6, from which on libraries can be stored.
    *
    * @param key the catalog's key, as for {@link #sources}
    * @throws CommandError if the library is invalid, conflicts with another library, or exceeds the

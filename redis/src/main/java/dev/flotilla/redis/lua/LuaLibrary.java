@@ -31,8 +31,7 @@ record LuaLibrary(ByteString source, LuaCode code) {
     String lua = text.substring(Math.max(0, text.indexOf('\n')));
     try {
       // Copy the source, so as not to retain a larger buffer of which it may be a slice. The budget
-      // limits the compiler's CPU and memory; its argument is not a limit, but the last object ID
-      // in use.
+      // limits the compiler's CPU and memory. It also numbers new Lua objects, starting after 0.
       return new LuaLibrary(
           ScriptText.bytes(text), LuaCompiler.compile(lua, "@user_function", new LuaBudget(0)));
     } catch (LuaError e) {
@@ -47,6 +46,7 @@ record LuaLibrary(ByteString source, LuaCode code) {
    *
    * @param isOnShortTaskThread whether a long computation must throw {@link NeedsMoreTime}, which
    *     restarts the command on a thread for long tasks
+   * @param release the Redis version to report to the code
    * @throws CommandError if the code fails or registers no function
    */
   List<FunctionRegistry.Declaration> functions(boolean isOnShortTaskThread, RedisRelease release) {

@@ -20,7 +20,8 @@ import java.util.function.Supplier;
 
 /**
  * A compiled Lua script for EVAL. The LuaJ compiler and the Lua libraries are loaded only when this
- * class is first used.
+ * class is first used. A running script reaches the database through its {@link ScriptHost}, and a
+ * {@link LuaBudget} limits its CPU time and memory.
  */
 record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledScript {
   private static final String COMPILE_ERROR = "ERR Error compiling script (new function): ";

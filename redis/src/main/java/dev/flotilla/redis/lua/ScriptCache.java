@@ -27,8 +27,8 @@ final class ScriptCache<T> {
     volatile @Nullable ByteString generation;
 
     /**
-     * The time, per user, until which the script may run without checking that it is still stored
-     * in the cluster.
+     * The time, by user name, until which that user may run the script without a read that checks
+     * whether the cluster still stores it.
      */
     final Map<String, Long> trustedUntil = new ConcurrentHashMap<>();
 

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Stores Lua scripts in the cluster and finds them by SHA-1 hash. Each script has a record {@code
- * redis/scripts/SHA}, so that a client may load it on one balancer and call it on another.
+ * redis/scripts/SHA}, so that a client may load it on one balancer and call it on another. Such
+ * internal keys are outside all Redis databases, and are named relative to {@code redis/}.
  *
  * <p>A record expires unless its script is used, because some programs generate a new script for
  * each call. The record is deleted earlier if it is evicted from every {@link ScriptPool} (a

@@ -25,6 +25,8 @@ public final class Broker {
   private final UnconfirmedChanges pending = new UnconfirmedChanges();
   final TaskLoop loop;
   private final MessageFeed messages;
+
+  /** The messages of SPUBLISH, whereas {@link #messages} has those of PUBLISH. */
   private final MessageFeed shardedMessages;
 
   /**
@@ -39,6 +41,7 @@ public final class Broker {
    * Creates a broker.
    *
    * @param router sends requests to the leaders of their keys' groups
+   * @param watches creates the watches on key ranges from which the feeds read
    * @param keys the key range that covers all Redis databases
    */
   public Broker(

@@ -68,8 +68,8 @@ final class KeyEvents implements OnDemandWatch.Listener {
   }
 
   /**
-   * Returns whether a topic can match any keyspace notification, regardless of {@code
-   * notify-keyspace-events}.
+   * Returns whether a topic (a channel, a pattern, or a sharded channel of SSUBSCRIBE) can match
+   * any keyspace notification, regardless of {@code notify-keyspace-events}.
    */
   static boolean canMatch(Topic topic) {
     if (topic.isSharded()) {
@@ -179,9 +179,13 @@ final class KeyEvents implements OnDemandWatch.Listener {
     return key.substring(RedisKeys.prefix(database).size());
   }
 
+  /**
+   * Disconnects the affected subscribers, because changes may be lost until the watch is live
+   * again.
+   */
   @Override
   public void onInterrupted() {
-    // Visit the subscribers of ordinary channels and patterns, but not of sharded channels.
+    // With false, the subscribers of sharded channels are left out.
     for (Subscriber subscriber : subscriptions.all(false)) {
       if (subscriber.topics().stream().anyMatch(KeyEvents::canMatch)) {
         subscriber.disconnectForMissedMessages();

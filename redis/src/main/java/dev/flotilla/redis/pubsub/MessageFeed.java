@@ -18,10 +18,10 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Watches the message logs ({@link MessageLog}) of either the ordinary or the sharded channels, and
- * delivers their messages to this balancer's subscribers. A log is the write history of one stored
- * key, its <i>head</i>. Every publish to the log overwrites that key, so its revision serves as the
- * log position.
+ * Watches the message logs ({@link MessageLog}) of either the channels of Redis's PUBLISH or the
+ * sharded channels of SPUBLISH, and delivers their messages to this balancer's subscribers. A log
+ * is the write history of one stored key, its <i>head</i>. Every publish to the log overwrites that
+ * key, so its revision serves as the log position.
  */
 final class MessageFeed implements OnDemandWatch.Listener {
   private record Waiter(List<ByteString> heads, OneShotCallback callback) {
@@ -78,6 +78,8 @@ final class MessageFeed implements OnDemandWatch.Listener {
    * Completes the callback on the event loop: with true once all previously acknowledged messages
    * have been delivered and all later ones are certain to be, or with false if the cluster does not
    * respond. The caller may complete the callback earlier.
+   *
+   * @param topics the channels and patterns whose logs to wait for
    */
   void catchUp(List<Topic> topics, OneShotCallback done) {
     queued.add(new Waiter(topics.stream().map(Topic::head).distinct().toList(), done));

@@ -42,7 +42,7 @@ public final class MessageLog {
 
   private static final ByteString HEAD_SUFFIX = ByteString.copyFromUtf8("#0");
 
-  /** The head key that all ordinary channels share. */
+  /** The head key that all channels share, except the sharded channels of SPUBLISH. */
   public static final ByteString HEAD = PREFIX.concat(ByteString.copyFromUtf8("0"));
 
   /** A message to publish. */

@@ -42,7 +42,8 @@ public final class NotificationSetting {
 
   /**
    * The stored flags, or null if the setting is unset. In that case the defaults {@link
-   * EventFlags#UNSET} apply, and clients are shown {@link EventFlags#UNSET_TEXT}.
+   * EventFlags#UNSET} apply. Clients are shown the broader {@link EventFlags#UNSET_TEXT}, so that
+   * their libraries do not try to change the setting.
    */
   private volatile @Nullable EventFlags stored;
 

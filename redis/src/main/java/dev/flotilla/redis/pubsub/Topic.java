@@ -5,7 +5,10 @@ import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.syntax.Glob;
 import java.util.function.Predicate;
 
-/** The channel, pattern or sharded channel that a client subscribes to. */
+/**
+ * What a client subscribes to: a channel (SUBSCRIBE), a pattern (PSUBSCRIBE) or a sharded channel
+ * (SSUBSCRIBE).
+ */
 record Topic(ByteString name, Kind kind) {
 
   enum Kind {

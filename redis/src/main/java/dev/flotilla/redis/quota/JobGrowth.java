@@ -84,8 +84,8 @@ public final class JobGrowth {
   }
 
   /**
-   * Records the effect on a key of a command that can free space. A null item means that the key is
-   * absent.
+   * Records the effect on a key of a command that can free space. An item is the key's type, value
+   * and expiry, or null if the key is absent.
    */
   public void recordRemoval(
       CommandSpec command, ByteString key, @Nullable Item before, @Nullable Item after) {

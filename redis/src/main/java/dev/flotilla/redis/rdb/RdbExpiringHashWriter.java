@@ -12,7 +12,9 @@ import org.jspecify.annotations.Nullable;
 final class RdbExpiringHashWriter implements AutoCloseable {
   private static final int NO_SIZE_LIMIT = Integer.MAX_VALUE - 1;
 
+  /** Buffers the encoded fields, in a temporary file if they are large. */
   private final RdbSpool fields;
+
   private long earliestMillis = Long.MAX_VALUE;
 
   RdbExpiringHashWriter(@Nullable Supplier<SeekableByteChannel> tempFiles) {

@@ -24,7 +24,9 @@ public final class RdbPayload {
   /** The opcode that precedes the source of a function library, in both files and payloads. */
   public static final int OPCODE_FUNCTION2 = 245;
 
+  /** The highest RDB version that {@link #parse} accepts. */
   private static final int MAX_VERSION = 98;
+
   private static final int VERSION_BYTES = 2;
   private static final int FOOTER_BYTES = VERSION_BYTES + Long.BYTES;
   private static final long MAX_DECOMPRESSED_BYTES = 32 << 20;

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Writes a Redis stream in the RDB format: its entries in listpack nodes of Redis's default size,
  * then its metadata, then its consumer groups. {@link RdbStreamReader} describes the layout of a
  * node. The format puts each count before its elements, so they are buffered in an {@link
- * RdbSpool}, which spills to a temporary file.
+ * RdbSpool}, which spills to a temporary file. {@link TreeStream} is the stream as Flotilla stores
+ * it.
  */
 final class RdbStreamWriter implements AutoCloseable {
   private static final int NODE_BYTES = 4 << 10;
@@ -40,7 +41,7 @@ final class RdbStreamWriter implements AutoCloseable {
   private boolean isTooLarge;
   private boolean hasAmbiguousBacklen;
 
-  // The state of the current consumer group.
+  // The state of the current consumer group. Its consumers are the owners of its pending entries.
   private final Map<ByteString, ConsumerState> owners = new LinkedHashMap<>();
   private final @Nullable Supplier<SeekableByteChannel> tempFiles;
   private @Nullable RdbSpool pending;

@@ -55,6 +55,7 @@ final class UnsupportedValues {
     }
     for (long i = 0; i < count; i++) {
       in.number();
+      // The element's tag says whether a string or eight bytes follow.
       switch (in.u8()) {
         case 0, 3 -> in.string(0);
         case 1, 2 -> in.skip(Long.BYTES);

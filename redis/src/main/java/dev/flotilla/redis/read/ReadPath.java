@@ -86,6 +86,10 @@ public final class ReadPath {
     return keys;
   }
 
+  /**
+   * A cache lookup of the commands' keys. The cache calls {@code onFound} once it has valid records
+   * for all of them, or {@code onFallback} if it cannot serve them.
+   */
   private final class Reads extends Lookup implements IntToLongFunction {
     private final List<Invocation> commands;
     private final int database;

@@ -3,11 +3,11 @@ package dev.flotilla.redis.runtime;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A memory budget shared by the running large job (a command, MULTI or script that is too big for
- * an ordinary transaction) and the connections that buffer a large command or reply. A job gets the
- * memory that the connections leave free when it starts, and the reading of large input pauses
- * while it runs. Part of an idle budget is lent to the balancer's cache of collection pages.
- * Thread-safe.
+ * A memory budget shared by the running large job and the connections that buffer a large command
+ * or reply. A large job is a Redis command, MULTI or script that is too big to run optimistically,
+ * and locks its keys instead. A job gets the memory that the connections leave free when it starts,
+ * and the reading of large input pauses while it runs. Part of an idle budget is lent to the
+ * balancer's cache of B+tree pages. Thread-safe.
  */
 public final class LargeCommandMemory {
   private final long maxBytes;

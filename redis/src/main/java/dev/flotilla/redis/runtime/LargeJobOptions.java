@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.function.Supplier;
 
 /**
- * The size settings for large jobs. A job is a command, a MULTI or a script; a large job is too big
- * for an ordinary transaction, so it locks its keys and commits in several steps. Tests lower these
- * sizes to get many steps from little data.
+ * The size settings for large jobs. A job is a command, a MULTI or a script; an ordinary job
+ * commits optimistically in one transaction, but a large job is too big for that, so it locks its
+ * keys and commits in several steps. Tests lower these sizes to get many steps from little data.
  *
  * @param memoryBytes the memory limit of a large job, including its arguments; a balancer runs one
  *     such job at a time

@@ -136,6 +136,7 @@ final class BlockingJob implements Waiter.Command {
     IdlePops.PopGroup existing = idle.find(signature);
     if (existing != null && existing.emptyResult != null && !unblocked) {
       popGroup = existing;
+      // False records that this pop has not read its keys; see isConfirmed().
       existing.add(park(existing.emptyResult), false);
       return;
     }

@@ -31,9 +31,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Routes each started command of one connection to where it runs, and records its reply in the
- * {@link CommandQueue}. Reads go to this event loop's cache, and a single plain SET goes directly
- * to its group's leader. Everything else is sent as a {@link Job} to the engine loop, the event
- * loop that owns the lanes (queues of commands that share keys and run as one batch).
+ * {@link CommandQueue}. Reads go to this event loop's cache, and a single SET with no option but EX
+ * or PX goes directly to its group's leader. Everything else is sent as a {@link Job} to the engine
+ * loop, the event loop that owns the lanes (queues of commands that share keys and run as one
+ * batch).
  */
 final class CommandDispatcher {
   private final SessionContext context;
@@ -115,6 +116,7 @@ final class CommandDispatcher {
       }
     } catch (CommandError e) {
       multi.recordFailure(spec);
+      // REJECTED means that the command was not allowed to run. Any other error is a final reply.
       boolean denied = EngineErrors.isPermissionDenied(e.reply());
       queue.complete(
           command, e.reply(), denied ? CommandOutcome.REJECTED : CommandOutcome.ANSWERED);

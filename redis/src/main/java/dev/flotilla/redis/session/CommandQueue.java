@@ -17,6 +17,7 @@ final class CommandQueue {
    */
   private static final int MAX_STARTED = 512;
 
+  /** Tracks whether the rest of the client's current pipeline must be refused. */
   final PipelineState pipeline = new PipelineState();
 
   private final SessionConnection connection;
@@ -68,7 +69,10 @@ final class CommandQueue {
     size++;
   }
 
-  /** Returns the first command that has not started, or null if there is none or it must wait. */
+  /**
+   * Returns the first command that has not started, or null if there is none or it must wait. A
+   * command is paused while it waits out a rate limit, for example.
+   */
   @Nullable PendingCommand nextToStart() {
     PendingCommand next = firstUnstarted;
     boolean waits =

@@ -29,7 +29,10 @@ final class MultiState {
 
   private final WatchedKeys watched = new WatchedKeys();
   private final InputLimits limits;
+
+  /** The metrics listener. */
   private final EngineEvents events;
+
   private @Nullable MultiQueue queue;
 
   MultiState(InputLimits limits, EngineEvents events) {

@@ -72,6 +72,10 @@ public class PendingCommand {
     return Objects.requireNonNull(reply);
   }
 
+  /**
+   * Returns whether the command took effect and may be retried. {@code ANSWERED} means that its
+   * reply is final.
+   */
   public final CommandOutcome commandOutcome() {
     return outcome;
   }

@@ -17,7 +17,9 @@ import java.util.function.Supplier;
  * tracking). Calls are forwarded as messages to the connection's own event loop.
  */
 final class PushChannel implements Subscriber.Connection {
+  /** The mailboxes between the engine loop and the connection's event loop. */
   private final LoopLink link;
+
   private final SessionConnection connection;
   private final CommandQueue queue;
   private final Supplier<KeyPermissions> permissions;
@@ -85,6 +87,7 @@ final class PushChannel implements Subscriber.Connection {
     return permissions.get().mayRead(keys);
   }
 
+  /** Reports that the client lacked permission to read a key. */
   @Override
   public void onDenied(ByteString key) {
     send(() -> connection.onDenied(key, false));

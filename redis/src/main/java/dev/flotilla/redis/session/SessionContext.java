@@ -26,7 +26,8 @@ import java.util.function.Supplier;
  * @param largeMemory the balancer-wide memory budget for large commands and replies
  * @param events the metrics listener
  * @param reads serves read-only commands from this event loop's cache
- * @param directSets sends plain SET commands to their groups' leaders, bypassing the lanes
+ * @param directSets sends SET commands that have no option but EX or PX to their groups' leaders,
+ *     bypassing the lanes
  * @param lanes schedules the lanes: queues of commands that share keys and run as one batch
  * @param listing lists and deletes the keys of whole databases
  * @param waiters the wait queues of blocked commands

@@ -55,6 +55,7 @@ final class SessionSubscriptions {
 
   private void confirm(PendingCommand command, Reply reply, Subscriber.Counts newCounts) {
     counts = newCounts;
+    // A subscription change executes nothing on keys, so its reply alone determines its outcome.
     queue.complete(command, reply, CommandOutcome.ofUnexecuted(reply));
   }
 

@@ -63,6 +63,8 @@ public final class SessionTracking implements InvalidationInbox {
   private @Nullable TrackingMode mode;
   private Tracker.@Nullable Redirect redirect;
   private boolean cachingOverride;
+
+  /** The sequence number of the last command whose reads were registered. */
   private long lastRegistered;
 
   SessionTracking(

@@ -20,6 +20,7 @@ final class SetReplies {
     return Reply.set(ordered(members).stream().map(member -> Reply.bulk(member)).toList());
   }
 
+  /** Orders one page of an SSCAN. */
   static Slice<ByteString> ordered(Slice<ByteString> slice) {
     return new Slice<>(slice.cursor(), ordered(slice.items()));
   }

@@ -46,7 +46,10 @@ final class Sorting {
 
   private final CommandContext context;
   private final List<SortPattern> getPatterns = new ArrayList<>();
+
+  /** The BY pattern. {@code ELEMENT} is Redis's {@code #}, which denotes the element itself. */
   private SortPattern byPattern = SortPattern.ELEMENT;
+
   private @Nullable ByteString destination;
   private boolean skipSorting;
   private boolean descending;

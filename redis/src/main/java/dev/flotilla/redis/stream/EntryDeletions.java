@@ -104,6 +104,10 @@ final class EntryDeletions {
             OpenConsumerGroup.REQUIRED_FEATURE_LEVEL);
   }
 
+  /**
+   * Executes XDEL. As in the other two commands, an ID without a sequence number has the sequence
+   * number 0.
+   */
   private Reply xdel(List<ByteString> arguments) {
     if (stream.exists()) {
       arguments

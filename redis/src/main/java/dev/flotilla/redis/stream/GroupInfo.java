@@ -15,7 +15,8 @@ import java.util.List;
 
 /**
  * Builds the descriptions of consumer groups and consumers for one XINFO reply, and checks their
- * total size against the command's memory limits ({@link JobLimits}).
+ * total size against the command's memory limits ({@link JobLimits}). An {@link OpenConsumerGroup}
+ * gives the command access to a group's stored record, consumers and pending entries.
  */
 final class GroupInfo {
   private long elements;

@@ -26,7 +26,10 @@ import java.util.List;
 final class GroupReads {
   private final CommandContext context;
   private final ReadOptions options;
+
+  /** The names of the consumer group and of the reading consumer. */
   private final ReadOptions.Member member;
+
   private final StreamReplyBuilder replyBuilder;
 
   private GroupReads(CommandContext context, ReadOptions options, ReadOptions.Member member) {

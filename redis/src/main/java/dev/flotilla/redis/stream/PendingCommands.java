@@ -21,9 +21,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The XACK and XPENDING commands, which acknowledge and list a consumer group's pending entries.
- * {@link JobLimits} are the memory limits of the running command, and {@code
- * REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that consumer groups need.
+ * The XACK and XPENDING commands, which acknowledge and list a consumer group's pending entries. An
+ * {@link OpenConsumerGroup} is one command's handle on a group. {@link JobLimits} are the memory
+ * limits of the running command, and {@code REQUIRED_FEATURE_LEVEL} is the cluster-wide format
+ * version that consumer groups need.
  */
 final class PendingCommands {
   // A search for idle entries examines batches of growing size, because each batch may cost a read

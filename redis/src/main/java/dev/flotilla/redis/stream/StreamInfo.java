@@ -16,7 +16,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 
-/** The subcommands of XINFO, which describe a stream, its consumer groups and their consumers. */
+/**
+ * The subcommands of XINFO, which describe a stream, its consumer groups and their consumers. A
+ * {@link TreeStream} is a stream stored as a B+tree, whose {@code range} selects entries by 0-based
+ * index.
+ */
 final class StreamInfo {
   static final KeyPositions KEY_AFTER_SUBCOMMAND =
       new KeyPositions.Range(/* first= */ 2, /* last= */ 2, /* step= */ 1);

@@ -54,6 +54,7 @@ final class StreamReads {
             "Returns the entries after the given ids, or the last entry for `+`, and may wait for one.",
             StreamReads::xread,
             READONLY,
+            // The command may block on keys of this type.
             new CommandTrait.WaitsFor(KeyType.STREAM));
   }
 
@@ -88,6 +89,7 @@ final class StreamReads {
   }
 
   private static Reply xread(CommandContext context, List<ByteString> arguments) {
+    // False selects the syntax of XREAD rather than XREADGROUP.
     ReadOptions options = ReadOptions.parse(arguments, false, context.inScript());
     List<ByteString> keys = options.keys();
     long count =

@@ -79,7 +79,10 @@ final class StreamReplyBuilder {
     return resp3MapItems.isEmpty();
   }
 
-  /** Returns the reply with all {@linkplain #add added} entries, grouped by stream. */
+  /**
+   * Returns the reply with all {@linkplain #add added} entries, grouped by stream, in both its
+   * RESP2 and RESP3 forms.
+   */
   Reply build() {
     return new Reply.Versioned(Reply.array(resp2Pairs), Reply.map(resp3MapItems));
   }

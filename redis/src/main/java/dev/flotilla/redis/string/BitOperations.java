@@ -79,6 +79,7 @@ public final class BitOperations {
       context.delete(destination);
     } else {
       ByteString result = UnsafeByteOperations.unsafeWrap(combine(operation, sources, length));
+      // The expiry time 0 means that the key does not expire.
       context.put(destination, KeyType.STRING, result, 0);
     }
     return Reply.integer(length);

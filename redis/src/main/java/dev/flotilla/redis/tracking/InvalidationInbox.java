@@ -8,6 +8,7 @@ import dev.flotilla.redis.resp.Reply;
  * from other connections.
  */
 public interface InvalidationInbox {
+  /** Returns whether the connection's user has permission to read the keys. */
   boolean mayRead(KeyInterval keys);
 
   boolean isClosed();

@@ -53,7 +53,10 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   private final Set<Tracker> broadcastTrackers = new LinkedHashSet<>();
   private final SequencedMap<ByteString, Set<Tracker>> readers = new LinkedHashMap<>();
   private final SequencedSet<Tracker> trackersToFlush = new LinkedHashSet<>();
+
+  /** The pending futures of {@link #awaitWatch}. */
   private List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
+
   private long bytes;
 
   /**
@@ -64,6 +67,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   /** A logical clock that advances with every change that arrives. */
   private final AtomicLong clock = new AtomicLong();
 
+  /** Detects the changes that raced with a read in flight. */
   private final RecentChanges recent = new RecentChanges();
 
   /** Whether changes may currently be missing, because the watch is down or lagging. */
@@ -76,6 +80,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
 
   public TrackedKeys(Watches watches, TaskLoop loop) {
     this.loop = loop;
+    // NOTES selects all events, without values but with the notes that identify their writers.
     this.watch = new OnDemandWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
   }
 

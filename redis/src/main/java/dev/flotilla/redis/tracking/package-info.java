@@ -1,6 +1,6 @@
 /**
  * Cache invalidation for Redis's client-side caching (CLIENT TRACKING). Unlike in Redis, changes
- * are detected asynchronously, by a watch.
+ * are detected asynchronously, by an etcd-style watch on the Raft groups.
  *
  * <p>While any connection tracks keys, its balancer watches the names of all changed keys,
  * regardless of who changes them. A key is registered just before the reply that read it is sent.

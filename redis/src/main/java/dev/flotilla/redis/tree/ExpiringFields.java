@@ -22,7 +22,9 @@ final class ExpiringFields {
 
   private record Deadline(long atMillis, ByteString name) {}
 
+  /** The hash's B+tree pages that the running command has loaded or changed. */
   private final PageStore store;
+
   private final Tree byName;
   private final Tree byDeadline;
 

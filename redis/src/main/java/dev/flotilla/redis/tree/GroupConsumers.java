@@ -32,7 +32,8 @@ public final class GroupConsumers {
 
   /**
    * The trees of all consumer groups of the stream. Each key begins with its group's number: {@code
-   * key(bytes, number)} encodes the number followed by the bytes.
+   * key(bytes, number)} encodes the number followed by the bytes, and {@code firstRankOf(number)}
+   * counts the keys of all lower numbers.
    */
   private final StreamGroups trees;
 

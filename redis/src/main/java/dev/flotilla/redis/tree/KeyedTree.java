@@ -13,6 +13,8 @@ final class KeyedTree<T> {
   static final int NUMBER_BYTES = 5;
 
   private final Tree tree;
+
+  /** Decodes a leaf's key and value into an element. */
   private final PageEntryReader<T> entries;
 
   KeyedTree(Tree tree, PageEntryReader<T> entries) {

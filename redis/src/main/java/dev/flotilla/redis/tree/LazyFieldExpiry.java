@@ -9,7 +9,8 @@ import java.util.Objects;
 /**
  * Opens hashes for commands, with lazy expiration of the fields that are due. Expiration only
  * raises the hash's <i>watermark</i>, the time up to which fields count as expired. The expired
- * fields are physically removed later.
+ * fields are physically removed later. A hash keeps the fields that have a deadline (expiration
+ * time) in its {@link ExpiringFields}.
  *
  * <p>Expiration is a write that commits with the command. No reply therefore shows a field as
  * expired before that is durable, and neither a slower clock nor a racing HPERSIST can bring the

@@ -10,7 +10,8 @@ import java.util.Arrays;
  * A command's private, mutable copy of a B+tree page. The entries stay encoded, because a command
  * usually touches only one in a hundred. Every page except the root is stored as a <i>part</i> (a
  * numbered sub-record of the collection's key), and has a <i>stamp</i> (a random version tag that
- * its parent also stores).
+ * its parent also stores). An entry is a length-prefixed key and value. In a leaf, the {@link
+ * TreeSchema} restricts their lengths, and in an inner page, the value is a child pointer.
  */
 final class Page {
   static final int STAMP_OFFSET = 1;

@@ -9,7 +9,9 @@ import java.nio.ByteOrder;
  * length-prefixed fields.
  */
 final class PageBytes {
+  /** The format version with which each encoded page and each collection's root begins. */
   static final byte FORMAT = 1;
+
   static final byte[] EMPTY = new byte[0];
 
   private static final VarHandle LONGS =

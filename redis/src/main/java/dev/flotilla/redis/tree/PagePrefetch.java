@@ -6,6 +6,7 @@ package dev.flotilla.redis.tree;
  */
 enum PagePrefetch {
   NONE(0),
+  /** The policy for reads of consecutive elements. */
   RANGE(4),
   /**
    * The policy for commands such as LPOP. Many pops that run as one batch discover unloaded pages

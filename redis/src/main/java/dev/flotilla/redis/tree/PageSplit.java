@@ -165,6 +165,7 @@ final class PageSplit {
     if (order == Order.POSITION || !page.isLeaf()) {
       return key;
     }
+    // Use the shortest prefix that distinguishes the keys, up to the maximum length of a separator.
     int common = Arrays.mismatch(page.keyBytes(left), key);
     return Arrays.copyOf(key, Math.min(common + 1, sizes.separatorBytes()));
   }

@@ -36,14 +36,14 @@ final class PageStore {
   static final int HASH_BYTES = 7;
 
   /**
-   * The maximum page bytes that an ordinary command may visit. This limit also stops the traversal
-   * of a malformed imported tree whose pages point to the same children repeatedly.
+   * The maximum page bytes that a command may visit under its initial limits. This limit also stops
+   * the traversal of a malformed imported tree whose pages point to the same children repeatedly.
    */
   private static final long MAX_TOUCHED_BYTES = 256 << 20;
 
   /**
-   * The corresponding limit for a large job: a command that has exceeded the ordinary limits, and
-   * is rerun with raised ones (see {@link JobLimits#isLarge}).
+   * The corresponding limit for a large job: a command that has exceeded its initial limits, and is
+   * rerun with raised ones (see {@link JobLimits#isLarge}).
    */
   private static final long MAX_TOUCHED_BYTES_IF_LARGE = 64L << 30;
 
@@ -56,18 +56,29 @@ final class PageStore {
 
   final KeyType type;
   final PageSizes sizes;
+
+  /**
+   * The decoded value of the key, which contains the root page of each of the collection's trees.
+   */
   final RootRecord root;
+
   final JobLimits limits;
 
   private final KeyView view;
   private final ByteString key;
+
+  /** The key's stored value and expiry, or null if the key is absent or being replaced. */
   private final @Nullable Item item;
+
   private final Map<Long, Page> workingSet = new LinkedHashMap<>();
   private final List<Long> removed = new ArrayList<>();
   private @Nullable Hasher64 hasher;
   private long touchedBytes;
   private boolean changed;
+
+  /** Whether the next save discards all previously stored parts. */
   private boolean dropsParts;
+
   private boolean incomplete;
 
   private PageStore(

@@ -60,7 +60,8 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
   }
 
   /**
-   * Returns the rank of the first entry of the block that contains the entry at {@code rank}.
+   * Returns the rank of the first entry of the block that contains the entry at {@code rank}. A
+   * rank is a zero-based position in the B+tree that stores the stream's entries.
    *
    * @param removedBefore the number of entries ever removed from the stream
    */

@@ -9,15 +9,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lookup, insertion and removal in one counted B+tree of a collection. The root page is stored in
- * the key's value, and every other page in a separate record that is loaded on demand. A change
- * whose leaf is not loaded is skipped, because the command is rerun once the page has been fetched.
+ * Lookup, insertion and removal in one of the B+trees that store a Redis collection. Inner pages
+ * count the elements below each child, which allows access by rank. The root page is stored in the
+ * key's value, and every other page in a separate record that is loaded on demand. A change whose
+ * leaf is not loaded is skipped, because the command is rerun once the page has been fetched.
  */
 final class Tree {
   /** The memory of an entry's length prefixes and of its offset in a decoded page. */
   private static final long ENTRY_OVERHEAD_BYTES = 16;
 
   final PageStore store;
+
+  /**
+   * Describes the tree, including whether it is ordered by key, by the key's hash or by position.
+   */
   final TreeSchema schema;
 
   private final int treeIndex;

@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Copies a key, including the B+tree pages of a collection, which are stored as parts (numbered
- * sub-records of the key) and loaded on demand. The pages are copied byte for byte, and keep their
- * numbers.
+ * Copies a Redis key. A collection consists of one or more B+trees, whose root pages are in the
+ * key's value. The other pages are stored as parts (numbered sub-records of the key), and loaded on
+ * demand. The pages are copied byte for byte, and keep their numbers.
  */
 public final class TreeCopy {
   private TreeCopy() {}

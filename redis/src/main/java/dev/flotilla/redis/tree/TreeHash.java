@@ -128,6 +128,7 @@ public final class TreeHash extends StoredCollection<HashField> {
     return fields;
   }
 
+  /** Returns the first fields of a range of ranks, up to about 1 MiB from each tree. */
   @Override
   public List<HashField> sizeLimitedRange(long from, long to) {
     long expiringCount = expiring == null ? 0 : expiring.size();

@@ -10,6 +10,7 @@ import dev.flotilla.redis.view.KeyView;
  */
 public final class TreeMembers extends StoredCollection<ByteString> {
   TreeMembers(PageStore store) {
+    // A set has a single tree, with index 0, whose keys are the members.
     super(new Tree(store, 0), Page::key);
   }
 
@@ -55,6 +56,7 @@ public final class TreeMembers extends StoredCollection<ByteString> {
     return reader.scan(cursor, count);
   }
 
+  /** Adds a member while the set is being rebuilt or imported. */
   @Override
   public void restore(ByteString member) {
     add(member);

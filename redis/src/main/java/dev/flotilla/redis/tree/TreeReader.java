@@ -6,7 +6,7 @@ import java.util.List;
 
 /**
  * Reads elements from a counted B+tree by rank or by scan cursor, within the running command's
- * memory limits. A command that exceeds the <i>ordinary</i> limits is rerun with raised
+ * memory limits. A command that exceeds its initial (<i>ordinary</i>) limits is rerun with raised
  * (<i>large</i>) ones. Pages are loaded on demand: a command that needs an unloaded page is rerun
  * once the page has been fetched.
  */
@@ -22,6 +22,11 @@ final class TreeReader<T> {
     this.reader = reader;
   }
 
+  /**
+   * Returns the elements with ranks in {@code [from, to)}.
+   *
+   * @param prefetch how many siblings are fetched along with an unloaded leaf
+   */
   List<T> range(long from, long to, PagePrefetch prefetch) {
     long end = Math.min(to, tree.size());
     if (from >= end) {

@@ -114,6 +114,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   public @Nullable Item get(Id id) {
     TreePath path = tree.find(key(id));
+    // A path's arrays are indexed by page height, so index 1 is the leaf's parent.
     Page parent = path.pages.length > 1 ? path.pages[1] : null;
     if (parent != null && parent.childNumber(path.indexes[1]) != lastLeaf) {
       lastLeaf = parent.childNumber(path.indexes[1]);
@@ -171,6 +172,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     removeRanks(from, to);
   }
 
+  /** Appends an entry while the stream is being rebuilt or imported. */
   @Override
   public void restore(Item item) {
     append(item.id(), item.payload());

@@ -9,9 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis sorted set, stored in two B+trees: {@code members} maps members to scores, and the
- * inherited {@code tree} orders the members by score. No score is NaN. Pages are fetched on demand:
- * a lookup that reaches an unloaded page requests it and finds nothing, and the command is rerun
- * later.
+ * inherited {@code tree}, which {@code reader} reads by rank, orders the members by score. No score
+ * is NaN. Pages are fetched on demand: a lookup that reaches an unloaded page requests it and finds
+ * nothing, and the command is rerun later.
  */
 public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
   /**
@@ -137,6 +137,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
         .scan(cursor, count);
   }
 
+  /** Adds a member while the set is being rebuilt or imported. */
   @Override
   public void restore(Scored scored) {
     put(scored.member(), scored.score());

@@ -3,7 +3,10 @@ package dev.flotilla.redis.view;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/** A read-only view of this balancer's pub/sub subscriptions. Thread-safe. */
+/**
+ * A read-only view of this balancer's pub/sub subscriptions. Sharded channels are those of Redis's
+ * SSUBSCRIBE, as opposed to SUBSCRIBE. Thread-safe.
+ */
 public interface Channels {
   /**
    * Returns the number of channel and pattern subscriptions that a message to this channel reaches.

@@ -37,8 +37,8 @@ public interface CommandContext extends KeyView {
 
   /**
    * Returns the view of the internal keys, such as {@code scripts/SHA}, which are stored under the
-   * prefix {@code redis/}. Access needs no permissions, and the commit validates only the keys that
-   * were read and then written.
+   * prefix {@code redis/}. Access needs no permissions, and a concurrent change of such a key is a
+   * conflict only if this run both reads and writes it.
    */
   KeyView internalKeys();
 
@@ -59,8 +59,8 @@ public interface CommandContext extends KeyView {
 
   /**
    * Returns an estimate of {@link #now} that may be slightly ahead, and must not appear in a reply.
-   * A run that uses only the balancer's cached copies of its keys would need a read from the
-   * cluster to learn the exact time.
+   * The exact time arrives only with a read from the cluster, so the estimate saves that read if
+   * the balancer has cached all of the run's keys.
    */
   default long approximateNow() {
     return now();
@@ -89,6 +89,7 @@ public interface CommandContext extends KeyView {
    * Checks the feature level (the cluster-wide version that enables new formats), for a command
    * whose required level depends on its arguments.
    *
+   * @param subject the feature's description for the error message
    * @throws CommandError with upgrade instructions, if the cluster's feature level is lower
    */
   void requireLevel(int level, String subject);
@@ -208,8 +209,8 @@ public interface CommandContext extends KeyView {
   long publish(ByteString channel, ByteString message, boolean isSharded);
 
   /**
-   * Adds a keyspace notification for a key that the command modifies. If the command was registered
-   * with a default event, this one follows it.
+   * Adds a keyspace notification for a key that the command modifies. The event follows any that
+   * the command's entry in the command table declares for all changed keys.
    */
   void notifyKeyEvent(ByteString key, KeyEvent event);
 

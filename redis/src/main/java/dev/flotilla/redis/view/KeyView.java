@@ -14,12 +14,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Data is loaded on demand: a <i>run</i> (execution) of a command that needs unloaded data is
  * discarded and repeated. A <i>part</i> is a numbered sub-record of a key, such as a page of a
  * collection's B+tree, and a <i>stamp</i> is a page's random version tag. A <i>large job</i> is a
- * command, MULTI or script that has exceeded the ordinary {@link JobLimits}.
+ * command, MULTI or script that has exceeded its initial ({@code ORDINARY}) {@link JobLimits}, and
+ * is rerun with higher ones.
  */
 public interface KeyView {
   /**
-   * Returns a key's item, or null if the key is absent. A key that is not loaded yet also appears
-   * absent; the run is then discarded, and repeated once all such keys have been loaded.
+   * Returns a key's item (its type, value and expiry), or null if the key is absent. A key that is
+   * not loaded yet also appears absent; the run is then discarded, and repeated once all such keys
+   * have been loaded.
    */
   @Nullable Item get(ByteString key);
 

@@ -3,8 +3,8 @@ package dev.flotilla.redis.view;
 import dev.flotilla.redis.resp.Reply;
 
 /**
- * Thrown when a command, MULTI or script exceeds a limit. None of its writes take effect, and the
- * client receives this error.
+ * Aborts the execution of a whole Redis command, MULTI or script that exceeds a limit, such as on
+ * memory. None of its writes take effect, and the client receives this error.
  */
 public final class LimitExceeded extends RunAborted {
   private static final long serialVersionUID = 1;

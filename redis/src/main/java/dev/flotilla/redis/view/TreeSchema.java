@@ -1,12 +1,13 @@
 package dev.flotilla.redis.view;
 
 /**
- * The schema of one B+tree of a collection type: its ordering, and the allowed lengths of the keys
- * and values in its leaves.
+ * The schema of one B+tree of a Redis collection type: its ordering, and the allowed lengths of the
+ * keys and values in its leaves.
  */
 public record TreeSchema(Order order, Length key, Length value) {
   /** The ordering of the elements in a tree. */
   public enum Order {
+    /** Entries have no keys and are addressed by their index, as in a list. */
     POSITION,
     /** Each leaf covers a range of key hashes. Within a leaf, entries are in insertion order. */
     HASH,

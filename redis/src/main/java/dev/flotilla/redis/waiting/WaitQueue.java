@@ -54,7 +54,8 @@ final class WaitQueue {
 
   /**
    * Returns whether the waiters must run again after a write of this type, or after a deletion if
-   * the type is null.
+   * the type is null. Any change affects a consumer group's waiters, because it may have removed
+   * the group.
    */
   boolean isAffectedBy(@Nullable KeyType type) {
     return type == key.type || key.group != null;

@@ -24,7 +24,9 @@ public final class Waiter {
     void onTimeout();
   }
 
+  /** The registry of all blocked commands of the balancer. */
   private final Waiters waiters;
+
   private final Command command;
 
   /** The waiters, including this one, that wait for the same keys. */
@@ -35,7 +37,12 @@ public final class Waiter {
   /** The wait queues that need the result of the current run; empty if none is in flight. */
   final Set<WaitQueue> wokenBy = new LinkedHashSet<>();
 
+  /**
+   * The ticket taken when the current run started, or {@code Long.MAX_VALUE} while the run is only
+   * scheduled.
+   */
   long runTicket;
+
   @Nullable Cancellable timeout;
   private boolean expired;
   private boolean removed;

@@ -11,10 +11,14 @@ import java.util.TreeSet;
  * so adding or removing a waiter costs the same for one key as for hundreds.
  */
 final class WaitingGroup {
+  /** Orders waiters oldest first. A ticket is an ascending sequence number. */
   static final Comparator<Waiter> BY_ARRIVAL =
       Comparator.comparingLong(waiter -> waiter.arrivalTicket);
 
-  /** The condition that all these waiters share, with the timeout removed. */
+  /**
+   * The keys, the key type and any consumer group that all these waiters share, with the timeout
+   * removed.
+   */
   final Wait condition;
 
   final List<WaitQueue> queues = new ArrayList<>(1);

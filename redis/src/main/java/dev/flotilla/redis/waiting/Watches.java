@@ -13,6 +13,7 @@ import java.util.Optional;
  */
 @FunctionalInterface
 public interface Watches {
+  /** Creates a watch. A position holds the first unseen log index of each Raft group. */
   KeyWatch watch(
       KeyInterval range,
       Optional<WatchPosition> from,

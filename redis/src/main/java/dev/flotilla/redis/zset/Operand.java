@@ -24,8 +24,8 @@ sealed interface Operand {
   }
 
   /**
-   * Returns whether a needed B+tree page is not loaded yet, in which case the command will be
-   * rerun.
+   * Returns whether a needed page of the set's B+tree has not been fetched from the nodes yet, in
+   * which case the command will be rerun.
    */
   default boolean hasMissingPages() {
     return set().hasMissingPages();

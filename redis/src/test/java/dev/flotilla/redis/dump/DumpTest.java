@@ -40,7 +40,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Collections in pieces, beside the commands of a real engine. */
+/** Tests chunked reading and writing of collections, interleaved with commands on a real engine. */
 class DumpTest {
   private static final ByteString KEY = bytes("redis/0/k");
 
@@ -67,7 +67,10 @@ class DumpTest {
     return write(type, elements, null, Put.newBuilder());
   }
 
-  /** The encoder's memory is so small that most collections need several rounds and the file. */
+  /**
+   * Writes a collection with so little encoder memory that most collections need several rounds and
+   * spill to the scratch file.
+   */
   private boolean write(
       KeyType type, List<Element> elements, @Nullable CollectionHeader header, Put.Builder put) {
     try (ValueEncoder value = new ValueEncoder(type, new Random(7), this::scratchFile, 20_000)) {
@@ -306,7 +309,10 @@ class DumpTest {
     assertThat(redis.run("XADD k 7-* f v")).isEqualTo(Reply.bulk("7-2"));
   }
 
-  /** Groups with more consumers and pending entries than a piece has, and one with none. */
+  /**
+   * Returns a stream with two consumer groups: one with more consumers and pending entries than fit
+   * in a chunk, and one with none.
+   */
   private static List<Element> streamWithGroups() {
     List<Element> all = new ArrayList<>(elements(KeyType.STREAM, 1_500, 0));
     all.add(new Element.Group(bytes(""), new Id(1_400, 0), 1_400));

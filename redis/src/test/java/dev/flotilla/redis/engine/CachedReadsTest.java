@@ -20,7 +20,10 @@ import java.util.List;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Reads that pass the lanes by, at both ports. */
+/**
+ * Tests cached reads, which bypass the engine's command queues (lanes), on the regular port and the
+ * stale-read port.
+ */
 class CachedReadsTest {
   private final RedisFixture redis = new RedisFixture();
   private final MemoryGroups groups = redis.groups;
@@ -40,7 +43,10 @@ class CachedReadsTest {
     redis.loop.advance(Duration.ofMillis(millis));
   }
 
-  /** The replies that need no turn of the loop, and so no message. */
+  /**
+   * Sends a command and returns whether it completed without an event-loop iteration, and so
+   * without contacting a node.
+   */
   private static boolean isAnsweredAtOnce(Client client, String line) {
     client.send(line);
     return client.session.pendingCount() == 0;
@@ -76,7 +82,7 @@ class CachedReadsTest {
     };
   }
 
-  // ---- the first port ----
+  // ---- the regular port ----
 
   @Test
   void aPipelineOfCachedKeysCostsOneRollCallForEachGroupAndNoBatch() {
@@ -195,7 +201,7 @@ class CachedReadsTest {
     assertThat(groups.rollCalls).isEmpty();
   }
 
-  // ---- the second port ----
+  // ---- the stale-read port ----
 
   @Test
   void aStaleReadNeedsNoMessageAndIsAtMostAsOldAsTheBound() {

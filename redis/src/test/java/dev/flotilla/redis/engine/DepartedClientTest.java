@@ -112,7 +112,7 @@ class DepartedClientTest {
     assertThat(redis.run("GET " + a)).isEqualTo(NULL);
   }
 
-  /** As with nc, which ends its side at once and then reads. */
+  /** Clients such as nc half-close the connection immediately and then read the replies. */
   @Test
   void aBriefRefusalCostsAClientThatStillListensNothing() {
     Runnable unlock = groups.lock(1, a);

@@ -23,7 +23,7 @@ import java.util.Optional;
 import java.util.Random;
 import org.junit.jupiter.api.Test;
 
-/** What the filters of a watch leave of the changes that commands make. */
+/** Tests which changes made by Redis commands pass a watch's event filter. */
 class FilteredWatchTest {
   private final RedisFixture redis = new RedisFixture();
 

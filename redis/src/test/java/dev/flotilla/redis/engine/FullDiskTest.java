@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** On a full disk, what makes room works, and what adds data is refused. */
+/** On a full disk, commands that free space succeed, and commands that add data are rejected. */
 final class FullDiskTest {
   private final RedisFixture redis = filled();
 

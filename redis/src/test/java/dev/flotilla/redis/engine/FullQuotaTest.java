@@ -20,7 +20,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Under a full quota, each command, MULTI or script is judged alone. */
+/** Under a full quota, each command, MULTI or script is accepted or rejected individually. */
 final class FullQuotaTest {
   private static final String PREFIX = "redis/0/";
   private static final Reply OOM =

@@ -6,7 +6,7 @@ import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 
-/** Large jobs beside a connection that holds most of their memory. */
+/** Tests large commands while another connection holds most of the memory reserved for them. */
 final class LargeCommandMemoryTest {
   private final RedisFixture redis = ScriptedCommands.fixture();
   private final RedisFixture.Client holder = redis.connect();

@@ -19,7 +19,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Large transactions among other clients and faults. Every job of three records is large here. */
+/**
+ * Tests large transactions with concurrent clients and faults. The threshold is lowered so that any
+ * job (a command, MULTI block or script) with three records counts as large.
+ */
 class LargeJobsTest {
   private final RedisFixture redis = new RedisFixture();
   private final RedisFixture.Balancer balancer = addBalancer();

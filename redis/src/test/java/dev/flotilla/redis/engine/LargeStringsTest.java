@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A large string leaves its group only for a command that needs its content. */
+/** Tests that a large string is fetched from its group only for commands that need its content. */
 final class LargeStringsTest {
   private static final String LARGE = "v".repeat(500_000);
 

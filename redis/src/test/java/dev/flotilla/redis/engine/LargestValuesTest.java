@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** In commands and replies, A and B stand for two values of a new cluster's limit. */
+/**
+ * In commands and replies, A and B stand for two values of the maximum size that a new cluster
+ * allows.
+ */
 @Tag("slow")
 class LargestValuesTest {
   private static final ByteString A = ByteString.copyFromUtf8("a".repeat(ValueLimits.MAX_BYTES));

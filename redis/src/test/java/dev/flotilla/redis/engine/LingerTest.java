@@ -14,7 +14,10 @@ class LingerTest {
   private final RedisFixture redis = ScriptedCommands.fixture();
   private final Client late = redis.connect();
 
-  /** So many clients share a batch, and another one's command arrives while it runs. */
+  /**
+   * Runs a slow batch with commands from {@code count} clients. A command from {@code late} arrives
+   * while the batch runs.
+   */
   private List<Client> slowBatch(int count, Duration duration) {
     List<Runnable> scripts = new ArrayList<>();
     redis.balancer().scripts = scripts::add;

@@ -28,7 +28,7 @@ class ListingCommandsTest {
         .items().stream().map(key -> ((Reply.Bulk) key).value().toStringUtf8()).toList();
   }
 
-  /** Scans to the end, through the clients in turn. */
+  /** Scans to the end, using the clients round-robin. */
   private static List<String> scan(String options, Client... clients) {
     List<String> all = new ArrayList<>();
     String cursor = "0";

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Jobs that compute for long, or whose reads depend on each other. */
+/** Tests scripts and commands that are CPU-intensive or whose reads depend on earlier reads. */
 class LongJobsTest {
   private final RedisFixture redis = ScriptedCommands.fixture();
   private final RedisFixture.Balancer balancer = redis.balancer();
@@ -125,7 +125,10 @@ class LongJobsTest {
     assertThat(redis.run("GET x")).isEqualTo(NULL);
   }
 
-  /** Sends the commands, and checks that others are served while these wait for their thread. */
+  /**
+   * Sends the commands, and checks that unrelated clients are served while the commands wait for a
+   * worker thread.
+   */
   private Reply runsAside(String... lines) {
     List<Runnable> held = new ArrayList<>();
     balancer.lengthy = held::add;

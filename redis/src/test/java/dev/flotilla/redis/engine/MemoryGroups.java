@@ -64,13 +64,13 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   /** What goes wrong in a group. */
   public enum Trouble {
     NONE,
-    /** It takes no request. */
+    /** The group rejects all requests. */
     DOWN,
-    /** It takes only commands that free space, or lead to it. */
+    /** The group accepts only commands that free space, directly or indirectly. */
     DISK_FULL,
-    /** The group executes commands, and reports at once that their outcome is unknown. */
+    /** The group executes commands, but immediately reports an unknown outcome. */
     LEADERSHIP_LOST,
-    /** It executes commands, but their answers never arrive. */
+    /** The group executes commands, but the replies never arrive. */
     ANSWERS_LOST
   }
 
@@ -81,18 +81,21 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
 
   public final List<ReadJournal> rollCalls = new ArrayList<>();
 
-  /** Whether those lists are kept. */
+  /** Whether commands, queries and roll calls are recorded. */
   public boolean recording;
 
-  /** Changes the results of queries, to play the nodes of a later release. */
+  /** Transforms query results, to simulate nodes of a later release. */
   public UnaryOperator<byte[]> queryResults = UnaryOperator.identity();
 
   public UnaryOperator<JournalPage> journalPages = UnaryOperator.identity();
 
-  /** The size of all answers so far. */
+  /** The total size of all results so far. */
   public long answeredBytes;
 
-  /** To the leaders. Each request takes two of them, with the leader's own to its majority. */
+  /**
+   * The round-trip time to the leaders. A request takes twice this, which includes the leader's
+   * round trip to its quorum.
+   */
   public Duration roundTrip = Duration.ZERO;
 
   /** How far each group's clock is ahead, by the group's id. */
@@ -133,7 +136,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     return new Layout("", slots, groups, level, true);
   }
 
-  /** A key of database 0 that lies in this group. */
+  /** Returns a key of database 0 that belongs to the group. */
   public String keyIn(int group, String prefix) {
     for (int i = 0; ; i++) {
       if (slots.groupOf(Slots.of(ByteString.copyFromUtf8("redis/0/" + prefix + i))) == group) {
@@ -146,7 +149,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     troubles[group] = trouble;
   }
 
-  /** Writes a key of database 0 at once, between two steps of whatever is under way. */
+  /** Writes a key of database 0 synchronously, between two steps of any operation in flight. */
   public void put(int group, String key, String value) {
     Put.Builder put =
         Put.newBuilder()
@@ -155,14 +158,14 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     execute(group, Command.newBuilder().setPut(put).build().toByteArray());
   }
 
-  /** Deletes a key with this stored name at once. */
+  /** Synchronously deletes the key with this full stored name. */
   public void delete(String name) {
     ByteString key = ByteString.copyFromUtf8(name);
     Command delete = Command.newBuilder().setDelete(Delete.newBuilder().setKey(key)).build();
     execute(slots.groupOf(Slots.of(key)), delete.toByteArray());
   }
 
-  /** Locks a key as a balancer would that then dies. Returns what drops the lock. */
+  /** Locks a key like a balancer that then crashes. Returns an action that releases the lock. */
   public Runnable lock(int group, String key) {
     ByteString stored = ByteString.copyFromUtf8("redis/0/" + key);
     return lock(group, stored, Command.newBuilder().setPut(Put.newBuilder().setKey(stored)));
@@ -194,7 +197,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     machines.forEach(machine -> apply(machine, raise.build().toByteArray(), false));
   }
 
-  /** Gives every group this one quota, which is then full for so long. */
+  /** Sets a single quota on every group, and marks it as full for {@code fullMillis}. */
   public void setQuota(String prefix, long fullMillis) {
     setQuota(
         QuotaRule.newBuilder()
@@ -202,7 +205,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
             .setFullMillis(fullMillis));
   }
 
-  /** Gives every group this one quota, which evicts. */
+  /** Sets a single evicting quota on every group. */
   public void setEvictingQuota(String prefix) {
     setQuota(QuotaRule.newBuilder().setPrefix(ByteString.copyFromUtf8(prefix)).setEvicts(true));
   }
@@ -214,7 +217,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     sweep();
   }
 
-  /** The key under that quota that a group would evict first. */
+  /** Returns the key that the group would evict first under the prefix's quota. */
   public String firstVictim(int group, String prefix) {
     QuotaQuery.Builder query = QuotaQuery.newBuilder();
     FindVictims.Builder find = query.getFindBuilder().setMaxKeys(100);
@@ -224,7 +227,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     return result.getVictims(0).getKey().toStringUtf8();
   }
 
-  /** The bytes under that quota. */
+  /** Returns the bytes that count against the quota in all groups. */
   public long quotaBytes() {
     byte[] query =
         QuotaQuery.newBuilder().setUse(GetQuotaUse.getDefaultInstance()).build().toByteArray();
@@ -234,7 +237,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
         .sum();
   }
 
-  /** Applies what the state machines have scheduled until now: expiries and garbage. */
+  /** Applies the expiry and garbage collection commands that are due. */
   void sweep() {
     for (KvStateMachine machine : machines) {
       for (Optional<Wake> wake = machine.wake();
@@ -305,7 +308,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
     return roundTrip.toNanos();
   }
 
-  /** Half of a request's time. */
+  /** Runs the action after half of a request's latency. */
   private void travel(Runnable arrival) {
     if (roundTrip.isZero()) {
       loop.execute(arrival);
@@ -384,7 +387,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
         });
   }
 
-  /** While they are held, watches that have begun get no events. */
+  /** Pauses or resumes the delivery of events to established watches. */
   public void holdEvents(boolean hold) {
     eventsHeld = hold;
     loop.execute(this::answerPolls);

@@ -6,7 +6,7 @@ import dev.flotilla.redis.view.KeyPermissions;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** The rights to read and write the stored keys with some prefixes. */
+/** Permissions to read and write the stored keys with the given prefixes. */
 public record PrefixRights(List<KeyInterval> granted) implements KeyPermissions {
   public static PrefixRights of(String... prefixes) {
     return new PrefixRights(

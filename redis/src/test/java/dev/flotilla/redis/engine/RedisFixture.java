@@ -69,7 +69,7 @@ public final class RedisFixture {
   private Balancer first;
   private Client client;
 
-  /** With all commands of the module. */
+  /** Creates a fixture with all commands of the module. */
   public RedisFixture() {
     this(RedisCommands.builder().build());
   }
@@ -81,25 +81,26 @@ public final class RedisFixture {
   }
 
   /**
-   * Replaces the first balancer by one at level 6, where a job must fit one ordinary transaction.
+   * Replaces the first balancer with one at feature level 6, where a command, MULTI or script must
+   * fit in one ordinary transaction.
    */
   public void withoutLargeTransactions() {
     first = addBalancerAtLevel(Levels.V0_5);
     client = connect();
   }
 
-  /** Gives the groups and all balancers the limit of a new cluster. */
+  /** Raises the value size limit of the groups and all balancers to that of a new cluster. */
   public void raiseValueLimit() {
     groups.raiseValueLimit();
     maxValueBytes = ValueLimits.MAX_BYTES;
   }
 
-  /** Another engine with a router of its own, on the same groups. */
+  /** Adds an engine with a separate router on the same groups. */
   public Balancer addBalancer() {
     return addBalancer(table);
   }
 
-  /** With commands of its own, so that it shares no compiled scripts. */
+  /** Adds a balancer with a separate command table, so that it shares no compiled scripts. */
   public Balancer addBalancer(CommandTable commands) {
     return new Balancer(Levels.NEWEST, commands);
   }
@@ -108,7 +109,7 @@ public final class RedisFixture {
     return new Balancer(level, table);
   }
 
-  /** The one that {@link #run} and {@link #connect} use. */
+  /** Returns the balancer that {@link #run} and {@link #connect} use. */
   public Balancer balancer() {
     return first;
   }
@@ -152,12 +153,15 @@ public final class RedisFixture {
     return loop.millis();
   }
 
-  /** The parts in all groups, once the garbage is swept. It also audits the groups. */
+  /**
+   * Sweeps the garbage, audits the groups, and returns the number of stored parts (sub-records of
+   * keys).
+   */
   public long storedParts() {
     return groups.storedParts();
   }
 
-  /** The rights of a user who may read all keys, and write none. */
+  /** Returns the permissions of a user who may read all keys but write none. */
   public static KeyPermissions reader(String name) {
     return new KeyPermissions() {
       @Override
@@ -206,7 +210,7 @@ public final class RedisFixture {
     /** Runs the batches that have scripts. */
     public Executor scripts = loop;
 
-    /** Runs the jobs that compute for long. */
+    /** The executor for long-running commands and scripts. */
     public Executor lengthy = loop;
 
     private Balancer(int level, CommandTable table) {
@@ -254,7 +258,7 @@ public final class RedisFixture {
       return new Client(this, false);
     }
 
-    /** A connection of the port whose reads may be a moment old. */
+    /** Connects as a client of the port for stale reads. */
     public Client connectForStaleReads() {
       return new Client(this, true);
     }
@@ -326,10 +330,10 @@ public final class RedisFixture {
     public boolean blocked;
     public long unreadBytes;
 
-    /** Why the engine has closed it, if it has. */
+    /** The reason why the engine closed this connection, or null if it has not. */
     public Subscriber.@Nullable DisconnectReason disconnected;
 
-    /** The stored keys that it was denied. */
+    /** The stored keys to which this client was denied access. */
     public final List<String> denied = new ArrayList<>();
 
     /** Gives the error for a command that the connection refuses, or null. */

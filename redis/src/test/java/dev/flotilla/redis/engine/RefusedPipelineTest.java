@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** go-redis and Redisson repeat what follows a TRYAGAIN, so none of that may have taken effect. */
+/**
+ * go-redis and Redisson retry the commands that follow a TRYAGAIN, so none of those commands may
+ * have taken effect.
+ */
 class RefusedPipelineTest {
   private static final Reply TOO_FAST = Reply.error("TRYAGAIN too fast");
 
@@ -40,7 +43,7 @@ class RefusedPipelineTest {
     redis.advance(Duration.ofSeconds(10));
   }
 
-  /** Refuses the command with this name so many times. */
+  /** Rejects the named command the given number of times. */
   private void limitRate(String name, int times) {
     int[] left = {times};
     client.admission =
@@ -112,7 +115,7 @@ class RefusedPipelineTest {
     assertThat(client.run("GET " + a)).isEqualTo(NULL);
   }
 
-  /** Libraries take an error to PING for a broken connection. */
+  /** Client libraries treat an error reply to PING as a broken connection. */
   @Test
   void aCommandThatNeedsNoClusterIsStillAnswered() {
     groups.set(1, Trouble.DOWN);
@@ -134,7 +137,7 @@ class RefusedPipelineTest {
         .isEqualTo(integer(1));
   }
 
-  /** A worker of Celery or RQ exits after an error to its pop. */
+  /** A Celery or RQ worker exits if its pop returns an error. */
   @Test
   void aBlockingCommandWaitsForItsRate() {
     redis.run("RPUSH q job");
@@ -166,7 +169,10 @@ class RefusedPipelineTest {
     assertThat(client.run("INCR " + a)).isEqualTo(Reply.QUEUED);
   }
 
-  /** Celery's worker exits after TRYAGAIN. The whole MULTI may be repeated, as LOADING invites. */
+  /**
+   * A Celery worker exits on TRYAGAIN. LOADING makes clients retry, which is safe for the whole
+   * MULTI.
+   */
   @Test
   void aMultiThatIsAloneGetsLoadingWhileItsGroupIsDown() {
     client.run("INCR " + b);

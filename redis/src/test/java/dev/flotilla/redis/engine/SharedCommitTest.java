@@ -80,7 +80,10 @@ class SharedCommitTest {
     }
   }
 
-  /** Each MULTI has one key in the group that prepares. */
+  /**
+   * Counts the operations of each Prepare, since each MULTI has exactly one key in the preparing
+   * group.
+   */
   private List<Integer> multisPerTransaction() {
     return groups.commands.stream()
         .filter(Command::hasPrepare)
@@ -176,7 +179,10 @@ class SharedCommitTest {
     assertStored(1, 11, 21);
   }
 
-  /** Lanes know only declared keys, so scripts can write the same key in concurrent batches. */
+  /**
+   * Lanes (per-key command queues) order only declared keys, so scripts in concurrent batches can
+   * write the same key.
+   */
   @Test
   void batchesThatWriteTheSameKeyDoNotShareATransaction() {
     startRecording();

@@ -36,7 +36,7 @@ class StalledBatchTest {
     return client;
   }
 
-  /** Makes the key {@code a} unavailable, and returns what ends that. */
+  /** Makes the key {@code a} unavailable, and returns an action that makes it available again. */
   private Runnable obstruct(boolean byLock) {
     if (byLock) {
       return groups.lock(1, a);

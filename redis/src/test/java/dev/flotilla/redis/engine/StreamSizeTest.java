@@ -17,7 +17,10 @@ final class StreamSizeTest {
     return ((Reply.Int) redis.run("MEMORY USAGE orders")).value();
   }
 
-  /** With 200 consumers, the number before the further trees takes two bytes. */
+  /**
+   * With 200 consumers, the varint id counter that precedes the root's auxiliary trees takes two
+   * bytes.
+   */
   @ParameterizedTest
   @ValueSource(ints = {1, 200})
   void aStreamCountsItsEntriesAndItsPendingLists(int consumers) {

@@ -10,7 +10,7 @@ import java.util.PriorityQueue;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** One thread's tasks and timers. Time passes only when nothing else is left to do. */
+/** A single-threaded event loop with simulated time, which advances only when no task is due. */
 public final class TestLoop implements IoLoop, RouterEnvironment.Ticker, RouterEnvironment.Timer {
   private static final long START_MILLIS = 1_800_000_000_000L;
   private static final int MAX_TASKS_AT_ONCE = 10_000_000;
@@ -54,7 +54,7 @@ public final class TestLoop implements IoLoop, RouterEnvironment.Ticker, RouterE
     return () -> task.action = null;
   }
 
-  /** Runs all that is due by then. */
+  /** Advances time by the duration, running all tasks that become due. */
   public void advance(Duration duration) {
     long until = nanos + duration.toNanos();
     runWhile(() -> !tasks.isEmpty() && tasks.peek().atNanos <= until);
@@ -68,7 +68,7 @@ public final class TestLoop implements IoLoop, RouterEnvironment.Ticker, RouterE
     assertThat(condition.getAsBoolean()).as("what the test waits for has happened").isTrue();
   }
 
-  /** Runs up to so many of the tasks that are due now. */
+  /** Runs up to {@code count} of the tasks that are due now. */
   public void runSome(int count) {
     int[] left = {count};
     runWhile(() -> left[0]-- > 0 && !tasks.isEmpty() && tasks.peek().atNanos <= nanos);

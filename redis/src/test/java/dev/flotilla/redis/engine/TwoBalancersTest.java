@@ -25,7 +25,10 @@ class TwoBalancersTest {
   private final String a = groups.keyIn(1, "a");
   private final String b = groups.keyIn(2, "b");
 
-  /** Lets a command run until it has read, and changes a key before it can go on. */
+  /**
+   * Pauses the commands after their reads, runs {@code change} on the other balancer, and then
+   * resumes them.
+   */
   private List<Reply> interrupted(String change, String... lines) {
     List<Runnable> held = new ArrayList<>();
     one.scripts = held::add;
@@ -117,7 +120,8 @@ class TwoBalancersTest {
     redis.loop.runUntil(() -> !held.isEmpty());
     here.run("INCR n");
     held.removeFirst().run();
-    redis.loop.runUntil(() -> !held.isEmpty()); // its second run, which has claimed the key
+    // the batch's second run, which has reserved the key
+    redis.loop.runUntil(() -> !held.isEmpty());
     redis.advance(Duration.ofMillis(1));
     List<Runnable> runs = new ArrayList<>();
     one.scripts =

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A worker exits after TIMEOUT, and the job of a pop in doubt would be lost. So those wait. */
+/**
+ * Tests that pops and transactions wait to learn their outcome during an outage. After a TIMEOUT
+ * error, a queue worker would exit, and a job that it may have popped would be lost.
+ */
 class UnknownOutcomeTest {
   private final RedisFixture redis = new RedisFixture();
   private final MemoryGroups groups = redis.groups;
@@ -53,7 +56,10 @@ class UnknownOutcomeTest {
     assertThat(redis.run("LLEN " + a)).isEqualTo(integer(1));
   }
 
-  /** After TIMEOUT it would go on, and the commit that is still sent could undo its next write. */
+  /**
+   * After a TIMEOUT the client would continue, and the commit, which is still being retried, could
+   * overwrite the client's next write.
+   */
   @Test
   void aWriteThatSharesItsCommitWaitsToo() {
     Client sameBatch = redis.connect();

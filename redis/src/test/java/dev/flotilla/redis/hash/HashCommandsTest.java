@@ -35,7 +35,7 @@ class HashCommandsTest {
         reply instanceof Reply.MapOf whole ? whole.items() : ((Reply.Array) reply).items());
   }
 
-  /** Enough for a tree with inner pages. */
+  /** Fills the hash with enough fields for its B+tree to have inner pages. */
   private void fillLarge() {
     String value = " " + "v".repeat(200);
     expect(

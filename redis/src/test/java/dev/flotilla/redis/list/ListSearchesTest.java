@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 class ListSearchesTest {
   private final RedisFixture redis = new RedisFixture();
 
-  /** One script of Redisson's delayed queue passes its whole list a hundred times. */
+  /** One script of Redisson's delayed queue scans its whole list a hundred times. */
   @Test
   void aSearchAllocatesLessThanItPasses() {
     int elements = 5_000;

@@ -8,7 +8,10 @@ import java.util.concurrent.FutureTask;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** How much of a thread's stack a frame takes depends on the JVM, so no answer may depend on it. */
+/**
+ * The size of a stack frame varies between JVMs, so no reply may depend on the available stack
+ * depth.
+ */
 class DeepDocumentsTest {
   @ParameterizedTest
   @CsvSource(

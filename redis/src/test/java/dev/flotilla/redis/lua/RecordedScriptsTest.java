@@ -21,10 +21,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Scripts get the replies that Redis 7.0 gave them. After adding one, record again with {@code
- * -Dflotilla.scripts=record}, which starts a {@code redis-server} of its own.
+ * Compares the replies of Lua scripts with those recorded from Redis 7.0. After adding a script,
+ * record again with {@code -Dflotilla.scripts=record}, which starts a temporary {@code
+ * redis-server}.
  *
- * <p>In a script, ⏎ is a new line and {@code S} joins its arguments as text. {@code = x} is short
+ * <p>In a script, ⏎ is a newline and {@code S} joins its arguments as text. {@code = x} is short
  * for {@code return S(x)}.
  */
 final class RecordedScriptsTest {

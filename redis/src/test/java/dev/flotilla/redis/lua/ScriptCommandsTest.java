@@ -237,12 +237,14 @@ final class ScriptCommandsTest {
     assertThat(cache.get(sha("return 3"))).isNotNull();
   }
 
-  /** Shares the groups, but no compiled script. */
+  /** Connects to a new balancer, which shares the groups but has an empty script cache. */
   private RedisFixture.Client newBalancer() {
     return redis.addBalancer(table()).connect();
   }
 
-  /** With a command that reads or replaces a script's record. */
+  /**
+   * Returns the command table plus RECORD, a test command that reads or replaces a stored script.
+   */
   private static CommandTable table() {
     return RedisCommands.builder()
         .add(

@@ -15,7 +15,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * A user's scripts have a limit. The texts here all share one of its lists, which they soon fill.
+ * Tests the per-user limit on stored scripts. All scripts here hash to the same bucket, so they
+ * soon fill it.
  */
 final class ScriptFloodTest {
   private static final int KEPT = 32;
@@ -33,7 +34,7 @@ final class ScriptFloodTest {
     return ScriptText.sha1(ByteString.copyFromUtf8(source));
   }
 
-  /** At a balancer that has just started. */
+  /** Connects to a newly started balancer. */
   private Client connect(String user) {
     Client client = redis.addBalancer(RedisCommands.builder().build()).connect();
     client.rights = RedisFixture.reader(user);
@@ -90,7 +91,7 @@ final class ScriptFloodTest {
     Client ann = connect("ann");
     ann.call("SCRIPT", "LOAD", TEXTS.getFirst());
     redis.groups.delete(
-        "redis/script-shelves/" + sha(TEXTS.getFirst())); // release 0.4 has no shelves
+        "redis/script-shelves/" + sha(TEXTS.getFirst())); // release 0.4 does not write this key
 
     evaluate(connect("ann"), TEXTS);
 

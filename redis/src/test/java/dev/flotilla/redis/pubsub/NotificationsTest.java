@@ -12,7 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** The subscribers are at one balancer, and the writers at another. */
+/** Tests keyspace notifications with subscribers on one balancer and writers on another. */
 class NotificationsTest {
 
   private final RedisFixture redis = new RedisFixture();
@@ -40,7 +40,7 @@ class NotificationsTest {
     return client;
   }
 
-  /** Each as the end of its channel and its text. */
+  /** Returns each received notification as its channel suffix followed by its payload. */
   private List<String> events(RedisFixture.Client client) {
     return received(client).stream()
         .map(text -> text.replaceAll(".*__:(.*), (.*)]", "$1 $2"))

@@ -241,7 +241,10 @@ class PubSubTest {
     IntStream.rangeClosed(1, MemoryGroups.COUNT).forEach(group -> redis.groups.set(group, trouble));
   }
 
-  /** After any error, ioredis 5 ends its process, and others stay connected and hear nothing. */
+  /**
+   * If SUBSCRIBE returns any error, ioredis 5 exits, and other clients stay connected but receive
+   * nothing.
+   */
   @Test
   void aSubscriptionWaitsForTheEndOfAnOutage() {
     Client client = redis.connect();

@@ -48,7 +48,9 @@ class RdbFileReaderTest {
     return new Element.Field(bytes(name), bytes(value));
   }
 
-  /** Without what depends on the time of the recording, or on the server's version. */
+  /**
+   * Returns the elements without the fields that depend on the recording time or server version.
+   */
   private static Collection<Element> comparable(RecordedFiles.Found found) {
     Stream<Element> elements =
         found.elements().stream()
@@ -137,7 +139,7 @@ class RdbFileReaderTest {
     assertThat(keys.get("0/wide").elements()).hasSize(3);
   }
 
-  /** No server at hand writes these. */
+  /** Hand-written, because no available server produces these encodings. */
   @ParameterizedTest
   @CsvSource({
     "zipmap,           09016b 09 0101610102 31 7878 ff",
@@ -203,7 +205,7 @@ class RdbFileReaderTest {
         .hasMessageContaining("append-only file");
   }
 
-  /** A value of more than 4 MiB goes through a file, and so do the pending entries of a group. */
+  /** A value of more than 4 MiB spills to a temporary file, and so do a group's pending entries. */
   @Test
   void whatIsWrittenIsRead(@TempDir Path temp) {
     List<Element> elements = new ArrayList<>();

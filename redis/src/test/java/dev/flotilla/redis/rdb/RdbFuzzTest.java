@@ -16,7 +16,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The long form has {@code -Dflotilla.fuzz.rounds=100000}, and any {@code flotilla.fuzz.seed}. */
+/**
+ * Fuzzes the RDB parser. For a longer run, set {@code -Dflotilla.fuzz.rounds=100000} and any {@code
+ * flotilla.fuzz.seed}.
+ */
 class RdbFuzzTest {
   private static final long SEED = Long.getLong("flotilla.fuzz.seed", 1);
   private static final int ROUNDS = Integer.getInteger("flotilla.fuzz.rounds", 400);
@@ -85,7 +88,10 @@ class RdbFuzzTest {
     assertThat(refused).isBetween(ROUNDS / 4, ROUNDS - 1);
   }
 
-  /** The values of the recorded files as their servers have encoded them, each after its code. */
+  /**
+   * Returns the recorded files' values in their original encoding, each prefixed with its RDB type
+   * byte.
+   */
   private static List<ByteString> bodies() {
     List<ByteString> bodies = new ArrayList<>();
     for (String name : RecordedFiles.NAMES) {
@@ -105,7 +111,10 @@ class RdbFuzzTest {
     return bodies;
   }
 
-  /** Without consumers, because an entry that was given back gets one. */
+  /**
+   * Counts the payload's elements. Excludes consumers, because restoring an entry released by XNACK
+   * adds one.
+   */
   private static long count(ByteString payload) {
     return RecordedFiles.ofPayload(payload).elements().stream()
         .filter(element -> !(element instanceof Element.Consumer))

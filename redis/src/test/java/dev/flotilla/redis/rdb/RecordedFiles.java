@@ -15,13 +15,13 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 import java.util.function.Consumer;
 
-/** The files that real servers have saved, and what the reader finds in them. */
+/** Loads and parses RDB files saved by real Redis and Valkey servers. */
 final class RecordedFiles {
   static final List<String> NAMES =
       List.of("redis-6.2.rdb", "redis-7.0.rdb", "redis-8.8.rdb", "valkey-9.1.rdb");
   static final RdbLimits LIMITS = new RdbLimits(1 << 20, 1 << 20);
 
-  /** Between the two times at which the recorded fields expire. */
+  /** A time between the two expiry times of the recorded hash fields. */
   static final long NOW = 4_500_000_000_000L;
 
   record Found(KeyType type, OptionalLong expiry, List<Element> elements, RdbValue value) {}
@@ -44,7 +44,7 @@ final class RecordedFiles {
     return read(file, LIMITS, _ -> {});
   }
 
-  /** The keys by names such as {@code 0/text}. */
+  /** Returns the file's keys, indexed by database and name, as in {@code 0/text}. */
   static Map<String, Found> read(
       byte[] file, RdbLimits limits, Consumer<RdbFileReader.Content> others) {
     Map<String, Found> keys = new TreeMap<>();
@@ -73,7 +73,7 @@ final class RecordedFiles {
     return new Found(reader.typeOf(code), OptionalLong.empty(), elements, value);
   }
 
-  /** A payload with a right checksum around any bytes. */
+  /** Wraps arbitrary bytes in a DUMP payload with a valid checksum. */
   static ByteString sealed(ByteString body) {
     return RdbPayload.write(out -> out.bytes(body));
   }

@@ -32,7 +32,7 @@ final class RespDecoderTest {
         int before = piece.position();
         Decoded next = decoder.next(piece);
         sinceCommand += piece.position() - before;
-        // The worst case is empty words, which have six bytes each.
+        // The worst case is empty arguments, which take six bytes each on the wire.
         if (piece.position() == before || decoder.heapBytes() > 8 * sinceCommand) {
           throw new AssertionError("no progress, or memory for bytes that have not arrived");
         }

@@ -38,7 +38,7 @@ class SetMemberCommandsTest {
     return Reply.set(bulks(members));
   }
 
-  /** The multiples of a step, in many pages. */
+  /** Fills a set with one member per multiple of {@code step}, enough to span many pages. */
   private void fill(String key, int step) {
     redis.run(
         IntStream.range(0, 3000 / step)

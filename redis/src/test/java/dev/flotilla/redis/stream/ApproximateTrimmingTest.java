@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** The numbers in the tables are the answers of Redis 7.0. */
+/** The expected values are the replies of Redis 7.0. */
 class ApproximateTrimmingTest {
   private final RedisFixture redis = new RedisFixture();
 

@@ -91,7 +91,7 @@ class TrackingTest {
     assertThat(run(client, "SET k 1")).containsExactly("+OK", "[invalidate, [k]]");
   }
 
-  /** A lock that renews itself at each invalidation, as rueidis's does, would spin otherwise. */
+  /** Otherwise a lock that is renewed on each invalidation, as in rueidis, would spin. */
   @ParameterizedTest
   @ValueSource(
       strings = {
@@ -124,7 +124,7 @@ class TrackingTest {
         .endsWith("[+OK, 1, +OK]", "[invalidate, [k]]");
   }
 
-  /** A client that follows the invalidations never keeps an old value, whatever overtakes what. */
+  /** A client that obeys invalidations never keeps a stale value, under any interleaving. */
   @Test
   void noCopyOutlivesItsValue() {
     Random random = new Random(1);

@@ -21,8 +21,8 @@ import java.util.TreeMap;
 import java.util.function.Supplier;
 
 /**
- * One key and its parts. Like the engine, it repeats a run until no page is missing, and it stores
- * changed pages through their splices.
+ * An in-memory view of one key and its parts (B+tree pages). Like the engine, it reruns a command
+ * until no page is missing, and encodes page changes as splices.
  */
 final class MemoryView implements KeyView {
   static final ByteString KEY = ByteString.copyFromUtf8("key");
@@ -30,7 +30,7 @@ final class MemoryView implements KeyView {
   Item item;
   Map<Long, ByteString> parts = new TreeMap<>();
 
-  /** Of the last call of {@link #run}. */
+  /** The number of attempts that the last call of {@link #run} needed. */
   int rounds;
 
   int pagesRead;

@@ -149,7 +149,7 @@ class TreeCostTest {
     assertThat(target.ask(TreeZSet::all)).isEqualTo(source.ask(TreeZSet::all));
   }
 
-  /** {@code -Dflotilla.pushes=5000000} is the long form. */
+  /** For a longer run, set {@code -Dflotilla.pushes=5000000}. */
   @Test
   void queueDoesNotAge() {
     TreeFixture<TreeList> queue = TreeFixture.list(1, new PageSizes(256, 256, 128));

@@ -7,7 +7,10 @@ import java.util.function.Function;
 
 /** A collection in a {@link MemoryView}. Each call opens and saves it, as a command does. */
 final class TreeFixture<C extends StoredCollection<?>> {
-  /** Three or four entries fill a page, and short keys already have cut-off separators. */
+  /**
+   * Page sizes at which three or four entries fill a page, and even short keys have truncated
+   * separators.
+   */
   static final PageSizes TINY = new PageSizes(64, 96, 15);
 
   final MemoryView view;
@@ -48,7 +51,7 @@ final class TreeFixture<C extends StoredCollection<?>> {
     return ByteString.copyFromUtf8(text.toString());
   }
 
-  /** One command within a run. */
+  /** Executes one command. Call this inside {@code view.run}. */
   <T> T step(Function<C, T> command) {
     C collection = constructor.apply(PageStore.open(view, MemoryView.KEY, type, sizes));
     T result = command.apply(collection);
@@ -77,7 +80,7 @@ final class TreeFixture<C extends StoredCollection<?>> {
     change(command);
   }
 
-  /** Returns the height. */
+  /** Checks the tree's invariants and returns its height. */
   int audit() {
     return view.audit(sizes);
   }

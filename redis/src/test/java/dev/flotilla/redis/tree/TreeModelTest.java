@@ -259,7 +259,8 @@ class TreeModelTest {
   }
 
   /**
-   * The choices below {@code adding} are preferred while the collection grows, and else avoided.
+   * Picks an operation below {@code all}. Those below {@code adding} are insertions, which are
+   * likely only in a growth phase.
    */
   private int choice(int step, int adding, int all) {
     return random.nextInt(10) < (grows(step) ? 8 : 1)
@@ -271,19 +272,24 @@ class TreeModelTest {
     return Math.min(size, from + random.nextInt(grows(step) ? 3 : 30));
   }
 
-  /** Now and then it is larger than a page. */
+  /** Returns a random element, occasionally larger than a page. */
   private ByteString element(int kinds) {
     return text(
         Integer.toString(random.nextInt(kinds))
             .repeat(random.nextInt(random.nextInt(20) == 0 ? 200 : 12)));
   }
 
-  /** Many share more than a separator can hold, and some are a prefix of others. */
+  /**
+   * Returns a random member. Many share a prefix too long for a separator key, and some are
+   * prefixes of others.
+   */
   private ByteString member() {
     return text("é".repeat(random.nextInt(8)) + (random.nextInt(8) == 0 ? "" : random.nextInt(40)));
   }
 
-  /** Both numbers cross the highest signed one. */
+  /**
+   * Returns a stream id. Both halves grow past {@code Long.MAX_VALUE}, to test unsigned ordering.
+   */
   private static Id id(int step) {
     return new Id(Long.MAX_VALUE - 10 + step / 8, Long.MAX_VALUE - 2 + step % 8);
   }

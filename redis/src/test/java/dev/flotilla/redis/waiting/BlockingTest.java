@@ -171,7 +171,9 @@ class BlockingTest {
     assertThat(replies(client)).containsExactly("[q, a]");
   }
 
-  /** The push falls at each step between the command's start and its place in the line. */
+  /**
+   * Interleaves the push at every step between the pop's start and its entry into the wait queue.
+   */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
   void aPushDuringTheFirstReadIsNotMissed(boolean watchIsOpen) {

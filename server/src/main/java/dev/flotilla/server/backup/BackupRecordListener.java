@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
  * Applies changes of the <i>backup record</i>, in which the metadata group stores the progress of
  * each target (backup storage location). The record determines which Raft log entries the node
  * retains for archiving, and what its status shows. Every node watches the record, so every replica
- * retains those entries, even after a restart.
+ * retains those entries, even after a restart. Each update arrives as a {@link MetaCopy}, a copy of
+ * the watched keys.
  */
 final class BackupRecordListener implements Consumer<MetaCopy> {
   private static final Logger LOG = LoggerFactory.getLogger(BackupRecordListener.class);

@@ -36,7 +36,10 @@ final class MetaBackups implements AutoCloseable {
   private final BackupHandler node;
   private final int metaGroup;
   private final MetaStore meta;
+
+  /** The clock, timer and source of randomness. */
   private final RouterEnvironment environment;
+
   private final GrpcCutCalls calls;
   private final CutCoordinator coordinator;
   private final long startMillis = System.currentTimeMillis();
@@ -117,9 +120,9 @@ final class MetaBackups implements AutoCloseable {
 
   /**
    * Returns the inputs of an update: the group's time, how far that time is ahead of the voters'
-   * wall clocks, and the feature level (the cluster-wide version that enables new formats). While a
-   * voter is down, a single slow clock would make the time appear ahead, so the amount is capped by
-   * what this node's clock confirms.
+   * wall clocks, and the feature level (the cluster-wide version that enables new formats). The
+   * time is compared with what a quorum's clocks have reached. While a voter is down, a single slow
+   * clock can hold that value back, so the amount is capped by what this node's clock confirms.
    */
   private static BackupRecords.UpdateContext updateContext(
       BackupHandler.GroupTime time, int featureLevel) {

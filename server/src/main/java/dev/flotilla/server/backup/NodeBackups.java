@@ -20,8 +20,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Creates and owns a node's backup components: the pinned checkpoints, the threads for file I/O,
- * and the gRPC services for backup data and for consistent cuts (one log position per Raft group).
+ * Creates and owns a node's backup components: the checkpoints that are kept ("pinned") while
+ * backups read them, the threads for file I/O, and the gRPC services for backup data and for
+ * consistent cuts (one log position per Raft group).
  */
 public final class NodeBackups implements AutoCloseable {
 
@@ -47,6 +48,7 @@ public final class NodeBackups implements AutoCloseable {
       new ScheduledThreadPoolExecutor(
           FILE_THREADS, Thread.ofPlatform().daemon().name("backup-files-", 0).factory());
 
+  /** Takes cuts and records backup progress while this node leads the metadata group. */
   private volatile Optional<MetaBackups> metaBackups = Optional.empty();
 
   /**

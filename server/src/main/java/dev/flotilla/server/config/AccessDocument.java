@@ -17,13 +17,18 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The schema of an access file, the YAML file that defines a balancer's users and roles. {@code
+ * The schema of an access file, the YAML file that defines a balancer's users and roles. {@link
+ * Setting} gives a key its bounds and its default, which for a list is empty. {@code
  * docs/operate/access.md} describes the keys.
  */
 record AccessDocument(List<UserEntry> users, @Setting List<RoleEntry> roles) {
   private static final Pattern TOKEN = Pattern.compile("sha256:([0-9a-f]{64})");
   private static final String ROOT = "root";
 
+  /**
+   * The cumulative privileges: reading the status, operations such as leadership transfers, and
+   * managing users.
+   */
   enum RoleLevel {
     @JsonProperty("observe")
     OBSERVE(Level.LEVEL_OBSERVE),

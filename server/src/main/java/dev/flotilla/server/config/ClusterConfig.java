@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * The validated contents of the cluster file, the YAML configuration that all processes share.
  * Names and ids are unique, groups refer to existing nodes, and no two sockets share an address.
  * {@code KV} groups share the slots, while each {@code MVCC} group holds a separate etcd-style set
- * of keys (a keyspace).
+ * of keys (a keyspace). {@link Setting} gives a key's default value and bounds.
  *
  * @param clusterId the cluster's id, which must be equal on all nodes, balancers and disks
  * @param directory the absolute path that contains the nodes' data directories and the logs
@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * @param balancer the settings of all balancers, and the addresses of a balancer that is not listed
  *     in {@code balancers}
  * @param balancers the balancers that the file lists by name
+ * @param tuning the timeouts, size limits, and read and placement settings
  */
 public record ClusterConfig(
     String clusterId,
@@ -161,8 +162,8 @@ public record ClusterConfig(
    * @param redisSentinel the Redis Sentinel port
    * @param sentinelMasters the Sentinel master names, or empty for {@code mymaster}
    * @param sentinelAnonymous whether the Sentinel port allows discovery without a token
-   * @param redisLegacyInfo whether INFO ignores quotas in its memory figures, counts all sharded
-   *     keys as {@code db0} and announces Redis 7.2, as release 0.5 did
+   * @param redisLegacyInfo whether INFO ignores quotas in its memory figures, counts the keys of
+   *     all {@code KV} groups as {@code db0} and announces Redis 7.2, as release 0.5 did
    * @param eventLoops the number of event loops, or null to derive it from the core count
    * @param hostNames the public names that a request's Host header may contain; names in private
    *     domains such as {@code .internal} are always accepted

@@ -30,6 +30,8 @@ import org.jspecify.annotations.Nullable;
  * @param balancer the settings that all balancers share
  * @param balancers the names and addresses of individual balancers
  * @param admin where nodes accept administrative commands from
+ * @param insecure whether addresses other than loopback are allowed without TLS
+ * @param reads whether leaders may serve reads under a lease
  * @param placement the settings of automatic replica repair and rebalancing
  */
 public record ClusterDocument(

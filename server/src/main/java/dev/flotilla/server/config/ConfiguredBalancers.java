@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Finds the balancers that a cluster file describes, and determines which of them the current
  * process is. A <em>listed</em> balancer has a named entry in the file's {@code balancers} list. An
  * <em>unlisted</em> balancer takes its addresses from the {@code balancer} section, which also
- * holds the settings that all balancers share.
+ * holds the settings that all balancers share. {@link Overrides} are the flags and environment
+ * variables that replace values of the file.
  */
 public final class ConfiguredBalancers {
   private ConfiguredBalancers() {}
@@ -35,7 +36,8 @@ public final class ConfiguredBalancers {
 
   /**
    * Returns whether the {@code balancer} section describes an unlisted balancer, rather than only
-   * the shared settings.
+   * the shared settings. That is so if no balancer is listed, or the section sets an HTTP address
+   * or any further port.
    */
   public static boolean hasUnlisted(ClusterConfig config) {
     Balancer section = config.balancer();

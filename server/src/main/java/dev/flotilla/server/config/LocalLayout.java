@@ -110,7 +110,10 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         && one.directory().equals(other.directory());
   }
 
-  /** Returns the configuration of a new cluster. */
+  /**
+   * Returns the configuration of a new cluster, with bootstrap enabled. A group's weight, its
+   * relative share of the slots, is 1 for KV and 0 for MVCC.
+   */
   public ClusterConfig config(String clusterId, Path directory) {
     List<Group> all = kvGroups();
     all.add(new Group(ETCD_ID, ETCD, GroupKind.MVCC, 0, evenlySpacedNodes(1)));

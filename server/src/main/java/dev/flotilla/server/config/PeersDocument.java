@@ -15,8 +15,10 @@ import org.jspecify.annotations.Nullable;
  * each {@code address} is the node's gRPC port instead. {@link Setting} declares a key's default
  * and bounds.
  *
+ * @param bootstrap whether the group is new, so that peers without data initialize it
  * @param admin from where nodes accept administrative commands without a certificate
  * @param insecure whether non-loopback addresses are allowed without TLS
+ * @param reads whether leaders may serve reads under a lease
  */
 public record PeersDocument(
     List<Peer> peers,

@@ -170,6 +170,7 @@ public record Tuning(
         nanosOrDefault(timings.leadershipTransfer, timings.electionTimeoutMax.toNanos()),
         reads.lease,
         timings.leaseMargin.toNanos(),
+        // Whether a leader pauses its heartbeats while its group is idle.
         base.quiesce());
   }
 

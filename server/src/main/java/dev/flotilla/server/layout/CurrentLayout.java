@@ -146,7 +146,8 @@ public record CurrentLayout(ClusterConfig config, Layout layout, ClusterLayout m
 
   /**
    * Converts a group to its configuration form. A layout has no weights (the groups' relative
-   * shares of the slots), so a group that is not in the file gets the default weight.
+   * shares of the slots), so a group that is not in the file gets the default weight. Only {@code
+   * KV} groups own slots.
    */
   private static ClusterConfig.Group toConfigGroup(ClusterConfig file, GroupView group) {
     int weight =

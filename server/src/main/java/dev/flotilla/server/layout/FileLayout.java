@@ -14,9 +14,9 @@ import dev.flotilla.server.config.Tuning;
 import java.util.List;
 
 /**
- * Derives a cluster's initial layout (its groups, members and slot assignments) from the cluster
- * file. This is the only place that computes slots from the file, so the placement on the
- * consistent hash ring is a fixed format that must not change.
+ * Derives a cluster's initial layout (its groups, members and slot assignments) from the cluster's
+ * configuration file. This is the only place that computes slots from the file, so the placement on
+ * the consistent hash ring is a fixed format that must not change.
  */
 public final class FileLayout {
   /** The version of the initial slot table. */
@@ -64,6 +64,10 @@ public final class FileLayout {
         config.nodes().stream().map(FileLayout::nodeSpec).toList());
   }
 
+  /**
+   * Returns the groups that own slots ({@code KV}), which excludes the metadata group and those of
+   * the etcd API.
+   */
   private static List<RingGroup> ring(ClusterConfig config) {
     return config.groups(GroupKind.KV).stream()
         .map(group -> new RingGroup(group.id(), group.name(), group.weight()))

@@ -14,7 +14,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Writes a node's audit events as one line of JSON each: elections, changes of leader, membership
  * and configuration, and administrative commands with their caller and result. {@link LogFiles}
- * directs the logger {@value #LOGGER} to a file.
+ * directs the logger {@value #LOGGER} to a file. An event's number orders it among the node's
+ * events.
  */
 final class AuditLog implements Consumer<NodeEvent> {
   static final String LOGGER = "flotilla.audit";

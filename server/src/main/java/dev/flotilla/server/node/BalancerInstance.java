@@ -131,7 +131,8 @@ public final class BalancerInstance implements AutoCloseable {
           new SecurityMeters(config, credentials).bindTo(registry);
         },
         network,
-        // The number of event loops, followed by the size of the read cache.
+        // The number of event loops, each of which has its own read cache, followed by the caches'
+        // total size.
         eventLoops == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : eventLoops,
         ProcessSize.current().heapBytes()
             / (network == null ? CACHE_HEAP_DIVISOR : SHARED_CACHE_HEAP_DIVISOR));

@@ -106,7 +106,13 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final StateStore store;
   private final NodeCalls nodes;
   private final NodeAgent agent;
+
+  /**
+   * Registers this node in the metadata group, and detects whether the cluster has removed or
+   * rejected it.
+   */
   private final Registration registration;
+
   private final AtomicBoolean wakePending = new AtomicBoolean();
   private final CompletableFuture<NodeStopReason> stopRequested = new CompletableFuture<>();
 
@@ -183,6 +189,7 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
                       directory.recordFeatureLevel(state.featureLevel());
                       serialExecutor.execute(() -> update(state));
                     }))));
+    // Also poll the nodes for the layout, because the metadata group may be down or have moved.
     RemovalCheck removal =
         new RemovalCheck(clusterFile.clusterId(), self.id(), directory.incarnation());
     resources.add(

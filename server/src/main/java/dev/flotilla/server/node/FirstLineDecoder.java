@@ -34,6 +34,10 @@ final class FirstLineDecoder extends ByteToMessageDecoder {
     /** Handles a line protocol command, which is passed without its line terminator. */
     void onCommand(Channel connection, ByteString line);
 
+    /**
+     * Handles a line that is too long or for which there is no memory. The reason holds the fields
+     * of the error response.
+     */
     void onRejected(Channel connection, Map<String, ?> reason);
 
     /**

@@ -75,8 +75,8 @@ public final class HostedGroups {
    */
   public static List<ClusterConfig.Group> withMissingData(
       ClusterConfig config, ClusterConfig.Node self) {
-    // The oldest on-disk format had only sharded (KV) groups. The migration from that format
-    // bootstraps the others, so they are not lost.
+    // The oldest on-disk format had only KV groups, which own slots. The migration from that format
+    // bootstraps the etcd-style groups, so they are not lost.
     boolean migrates = NodeDirectory.formatOf(config, self) == NodeIdentityFile.FORMAT_1;
     return (migrates ? config.groups(GroupKind.KV) : config.groups())
         .stream()
@@ -164,6 +164,10 @@ public final class HostedGroups {
         .toList();
   }
 
+  /**
+   * Builds a spec. With {@code isNew}, an empty replica bootstraps the group instead of waiting to
+   * join it.
+   */
   private ReplicaSpec spec(
       ClusterConfig.Group group,
       List<Integer> initialVoters,

@@ -74,10 +74,7 @@ final class HotSlotDetector {
     return hotSlots;
   }
 
-  /**
-   * Adds a sharded group's hot slot gauges to a Prometheus scrape page that carries the group's
-   * label.
-   */
+  /** Adds a group's hot slot gauges to a Prometheus scrape page that carries the group's label. */
   void addTo(MetricsPage page, int group) {
     HotSlotReport slot =
         hotSlots.stream().filter(it -> it.getGroup() == group).findFirst().orElse(null);

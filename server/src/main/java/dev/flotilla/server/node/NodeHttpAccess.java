@@ -20,7 +20,12 @@ import org.jspecify.annotations.Nullable;
  * requires a local caller or the setting {@code admin: any}.
  */
 final class NodeHttpAccess {
+  /**
+   * The certificate roles that make a caller a {@code READER}, who may read the status but, unlike
+   * a {@code CLIENT}, has no access to keys.
+   */
   private static final Set<Role> READERS = Set.of(Role.BALANCER, Role.MONITOR, Role.NODE);
+
   private static final String NEEDS_ADMIN = "this needs a certificate of the role admin";
 
   private final ClusterConfig config;

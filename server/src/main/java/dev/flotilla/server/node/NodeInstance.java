@@ -75,6 +75,7 @@ public final class NodeInstance {
    * Recovers the node from its data directory and starts serving.
    *
    * @param config the cluster's configuration, which must include this node
+   * @param shared the event loops, threads and memory that all nodes of this JVM share
    * @param chaos whether faults such as partitions can be injected through the HTTP port
    * @throws ServerException if the data directory is damaged or belongs to another node, or the
    *     cluster has removed the node
@@ -167,6 +168,7 @@ public final class NodeInstance {
       MoveMeters slotMigrationMeters = new MoveMeters();
       PlacementMeters placementMeters =
           new PlacementMeters(node.handler(), System::currentTimeMillis);
+      // The lock resolver finishes two-phase commits whose coordinator has died.
       LockResolverAdapter lockResolver = new LockResolverAdapter(node.handler(), stateMachines);
       NodeMeters meters =
           new NodeMeters(
@@ -183,7 +185,9 @@ public final class NodeInstance {
               slotMigrationMeters,
               lockResolver);
       ProcessMeters.initialize();
-      // The HTTP server starts first, so health probes may arrive before the control plane exists.
+      // The readiness probe asks the leaders, through the control plane, whether this node's
+      // replicas have caught up. The HTTP server starts first, so a probe may arrive before the
+      // control plane exists.
       CompletableFuture<ControlPlane> controlStarted = new CompletableFuture<>();
       CatchUpCheck catchUp =
           new CatchUpCheck(id ->

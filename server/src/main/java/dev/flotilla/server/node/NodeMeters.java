@@ -193,6 +193,7 @@ record NodeMeters(
           "Writes to RocksDB that had to wait for a flush or a compaction.",
           usage.writeStats().stalls());
     }
+    // A KV group owns slots, whereas an MVCC group stores an etcd-style keyspace.
     if (machines.current(id) instanceof KvStateMachine) {
       health.hotSlots().addTo(page, id);
     }

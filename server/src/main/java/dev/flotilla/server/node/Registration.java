@@ -34,7 +34,12 @@ final class Registration {
   private final RouterEnvironment.Timer timer;
   private final PeriodicTask attempts;
   private final Executor serialExecutor;
+
+  /**
+   * Completed to stop the node. The reason's flag is true for a removal, and false for a rejection.
+   */
   private final CompletableFuture<NodeStopReason> stopRequested;
+
   private @Nullable NodeSpec storedRegistration;
   private boolean running;
   private boolean done;

@@ -44,7 +44,10 @@ final class StateMachines {
 
   private final int node;
   private final MvccSettings keyspaceSettings;
+
+  /** The memory budgets and threads that all nodes of this process share. */
   private final NodeResources shared;
+
   private final NioDisk disk;
 
   /** Supplies the feature level, the cluster-wide version that enables new formats. */
@@ -122,8 +125,8 @@ final class StateMachines {
 
   /**
    * Returns an index from 0 to 4 that staggers RocksDB compactions across a group's replicas. An
-   * initial voter uses its position in the group, and a later member uses an index that three
-   * voters leave free.
+   * initial voter uses its position in the group, which is 0 to 2 in a group of three, so a later
+   * member uses 3 or 4.
    */
   private int staggerIndex(ClusterConfig.Group group) {
     int position = group.nodes().indexOf(node);

@@ -21,6 +21,8 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
   /**
    * Returns the body of {@code GET /raft/status}, which has the fields of the first group at the
    * top level, and all groups under {@code groups}.
+   *
+   * @param withHash whether to include the hash by which replicas' states are compared
    */
   Map<String, @Nullable Object> raftStatus(NodeStatus status, boolean withHash) {
     List<Map<String, @Nullable Object>> replicas =

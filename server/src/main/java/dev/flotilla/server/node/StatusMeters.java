@@ -76,6 +76,8 @@ final class StatusMeters {
   }
 
   private static double ageSeconds(BackupStatus status, boolean exists, long ageMillis) {
+    // Ages are unknown if the node has only its own clock, and that is behind the backups'
+    // timestamps.
     if (status.getAgesUnknown()) {
       return Double.NaN;
     }

@@ -39,6 +39,7 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
    * cluster that is being upgraded, so it uses the format of release 0.1, which allows a downgrade,
    * until the node learns the feature level.
    *
+   * @param engines the block cache and threads that the process's RocksDB instances share
    * @throws ServerException if the directory cannot be used
    */
   public static NodeDirectory open(

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 final class AccessFileTest {
-  /** SHA-256 of "test". */
+  /** A valid access file. The token hash is the SHA-256 of "test". */
   static final String GOOD =
       """
       users:

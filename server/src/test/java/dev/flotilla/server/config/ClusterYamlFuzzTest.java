@@ -10,7 +10,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** A cluster file is refused, or written and read again without a change. */
+/** Checks that a fuzzed cluster file is either rejected or survives a round trip unchanged. */
 @Tag("slow")
 class ClusterYamlFuzzTest {
   private static final String CLUSTER =

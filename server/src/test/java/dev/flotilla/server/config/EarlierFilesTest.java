@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 
-/** Cluster files of the release with format 1 mean what they meant. */
+/** Tests that cluster files written for format 1 keep their meaning. */
 final class EarlierFilesTest {
   private static final String CLUSTER =
       """
@@ -31,7 +31,7 @@ final class EarlierFilesTest {
     assertThat(tuning.raft().transferTimeoutNanos()).isEqualTo(3_000_000_000L);
     assertThat(tuning.snapshots().stallNanos()).isEqualTo(4_000_000_000L);
     assertThat(tuning.nodeLimits(128 << 20).maxPeerBytes()).isEqualTo(5 << 20);
-    // The release with format 2 refuses them.
+    // The release with format 2 rejects these settings.
     assertThat(ClusterYaml.write(parse(CLUSTER))).doesNotContain("peer-bytes", "snapshot-stall");
   }
 

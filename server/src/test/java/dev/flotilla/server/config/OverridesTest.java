@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What other commands take over from the overrides of a running cluster. */
+/** Tests which configuration overrides other commands inherit from a running cluster. */
 final class OverridesTest {
   private static ClusterConfig read(Overrides overrides) {
     Path directory = Path.of("/d");

@@ -13,7 +13,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Cluster files as people and Windows save them. */
+/**
+ * Cluster files with tabs, byte order marks, UTF-16 and other line endings that editors produce.
+ */
 class SavedFilesTest {
   private static final String YAML =
       """

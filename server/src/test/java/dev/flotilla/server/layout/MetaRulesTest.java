@@ -81,7 +81,10 @@ final class MetaRulesTest {
     assertThat(rules.rejectionReason(write, 3, false)).isNull();
   }
 
-  /** The client of 0.1 drops the refusals of its search, and sends nothing without a leader. */
+  /**
+   * The 0.1 client ignores rejections during leader discovery, and sends nothing until it has found
+   * a leader.
+   */
   @Test
   void anOldClientStillFindsTheLeaderThatTellsItToUpdate() {
     state =

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The agent's view of three nodes in this JVM, over sockets. */
+/** Tests the backup agent's gRPC access to three nodes that run in this JVM. */
 @Tag("slow")
 @Timeout(120)
 final class BackupSourceTest {
@@ -102,7 +102,7 @@ final class BackupSourceTest {
     file = file.withBootstrap(false);
     meta = new MetaConnection(FileLayout.of(file), resources.network());
     admin = new GrpcClusterAdmin(resources.network());
-    // One seed: the others are found.
+    // The source gets one seed address and discovers the other nodes.
     source = source("backed-up");
     source.takeCut();
   }

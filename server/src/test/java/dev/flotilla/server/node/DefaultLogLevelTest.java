@@ -11,12 +11,15 @@ import java.util.ServiceLoader;
 import org.junit.jupiter.api.Test;
 
 final class DefaultLogLevelTest {
-  /** The client says at INFO that a node does not answer, which would land in flotilla status. */
+  /**
+   * The client logs unresponsive nodes at INFO, which would clutter the output of {@code flotilla
+   * status}.
+   */
   @Test
   void withoutAConfigurationOnlyWarningsAreLogged() {
     LoggerContext loggers = new LoggerContext();
 
-    // As Logback does it, but without the configuration of the tests.
+    // Run the configurators as Logback does, but without the test configuration.
     ServiceLoader.load(Configurator.class).stream()
         .sorted(Comparator.comparingInt(service -> -rank(service.type())))
         .forEach(service -> service.get().configure(loggers));

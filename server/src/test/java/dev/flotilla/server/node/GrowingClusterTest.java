@@ -36,7 +36,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes in this JVM that follow {@code meta}, with a cluster file that never changes. */
+/**
+ * Tests in-process nodes that follow the layout in the metadata group while the cluster file stays
+ * unchanged.
+ */
 @Tag("slow")
 final class GrowingClusterTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -129,7 +132,7 @@ final class GrowingClusterTest {
     stop(1);
     assertThatThrownBy(() -> instance(file.node(1))).hasMessageContaining("n1 was removed");
 
-    // The file names no node that still runs, so only the layout on the disk finds meta.
+    // The file lists no running node, so n2 must find the metadata group from its stored layout.
     stop(2);
     start(second);
     await().atMost(PATIENCE).until(() -> say(second, "GET a").contains("\"1\""));

@@ -17,7 +17,10 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The first bytes at a node's port are HTTP, a command that is executed, or refused in a line. */
+/**
+ * Any first bytes on a node's HTTP port are treated as HTTP, executed as a command, or rejected
+ * with a one-line error.
+ */
 @Tag("slow")
 class LineFuzzTest {
   private final NodeHttpTest.FakeNode node = new NodeHttpTest.FakeNode();

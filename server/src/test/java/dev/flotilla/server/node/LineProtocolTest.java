@@ -86,7 +86,7 @@ class LineProtocolTest {
     return say(port, text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** The answer until the node closes the connection. */
+  /** Sends the bytes, and returns everything received until the node closes the connection. */
   private static String say(int port, byte[] bytes) {
     try (Socket socket = new Socket("127.0.0.1", port)) {
       socket.getOutputStream().write(bytes);
@@ -168,8 +168,8 @@ class LineProtocolTest {
     say(leaderPort, "SET small v\n");
     List<Socket> unfinished = new ArrayList<>();
     try {
-      // The node reads these sockets when it gets to them, and refuses one that comes beside the
-      // GET. So more are opened until they have all the room.
+      // The node reads these sockets asynchronously, and may reject one that races with the GET. So
+      // keep opening more until they hold all large buffers.
       await()
           .atMost(60, TimeUnit.SECONDS)
           .pollInSameThread()

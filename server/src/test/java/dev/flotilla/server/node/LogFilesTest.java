@@ -49,7 +49,8 @@ class LogFilesTest {
                   .withDeadlineAfter(20, TimeUnit.SECONDS)
                   .status(StatusRequest.getDefaultInstance()))
           .hasMessageContaining("no.such.host.invalid");
-      // Its resolver may still be scheduling the next attempt on the loop that is about to close.
+      // The channel's name resolver may still be scheduling a retry on the event loop, which is
+      // about to close.
       assertThat(channel.shutdownNow().awaitTermination(20, TimeUnit.SECONDS)).isTrue();
     }
     LogFiles.stop();

@@ -274,7 +274,7 @@ class NodeHttpTest {
     assertThat(cluster.path("leader").asString()).isEqualTo("n2");
     assertThat(cluster.path("members")).hasSize(4);
     assertThat(cluster.path("changing").asBoolean()).isFalse();
-    // No cluster file names it; its group does.
+    // n12 is a member of the group, but is not in the cluster file.
     assertThat(cluster.path("members").get(3).path("name").asString()).isEqualTo("n12");
     assertThat(cluster.path("members").get(3).path("grpc").asString()).isEqualTo("127.0.0.1:7012");
     assertThat(cluster.path("members").get(3).path("voter").asBoolean()).isFalse();
@@ -349,7 +349,10 @@ class NodeHttpTest {
     }
   }
 
-  /** The owner of such a name can let it lead here, and then his page may send what it likes. */
+  /**
+   * DNS rebinding: an attacker can point a host name at this node, and a page under that name could
+   * then send any request.
+   */
   @Test
   void aPageUnderANameOfItsOwnNeitherReadsNorWrites() throws Exception {
     for (String line : List.of("GET /status", "SET /key", "POST /step-down")) {

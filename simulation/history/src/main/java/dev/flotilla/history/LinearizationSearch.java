@@ -120,7 +120,7 @@ final class LinearizationSearch<S> {
 
   /**
    * Returns whether the frame was reached by an indeterminate operation that the candidate does not
-   * need.
+   * need. One state subsumes another if it allows every continuation that the other allows.
    */
   private boolean isLastStepRedundant(Frame<S> top, int candidate, S state) {
     if (top.last < completedCount) {

@@ -16,6 +16,9 @@ final class ListModel implements Model<List<String>> {
     return List.of();
   }
 
+  /**
+   * Returns the state after an action, or null if the observed answer is impossible in this state.
+   */
   @Override
   public @Nullable List<String> applyCompleted(List<String> state, Action action, Answer answer) {
     return switch (answer) {
@@ -26,6 +29,7 @@ final class ListModel implements Model<List<String>> {
     };
   }
 
+  /** Returns the state after an action without a known response has taken effect. */
   @Override
   public List<String> applyIndeterminate(List<String> state, Action action) {
     if (action instanceof Action.Append(String element)) {

@@ -6,7 +6,7 @@ import java.util.stream.Collectors;
 
 /**
  * A list-append transaction as its client observed it, including retries that the cluster
- * deduplicates. A plain read or write is a transaction on one key.
+ * deduplicates. A read or write outside a transaction is recorded as a transaction on one key.
  *
  * <p>Flotilla's values are opaque, so a client appends by reading a list and writing the longer
  * list on the condition that the key has not changed. This is recorded as a {@link Read} and an

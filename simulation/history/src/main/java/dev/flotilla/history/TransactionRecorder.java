@@ -8,7 +8,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Records the transactions of any number of clients as a history for the {@link
- * SerializabilityChecker}. Timestamps strictly increase, even if the clock does not. This class is
+ * SerializabilityChecker}. Each key holds a list, and a transaction's steps read such lists or
+ * append to them. Timestamps strictly increase, even if the clock does not. This class is
  * thread-safe.
  */
 public final class TransactionRecorder {

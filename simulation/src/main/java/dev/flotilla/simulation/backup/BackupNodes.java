@@ -77,6 +77,7 @@ final class BackupNodes {
           host.id(),
           new Components(
               coordinator,
+              // The 0 is the free disk space that keeping a checkpoint requires.
               new PinnedCheckpoints(
                   host.runtime().backup(),
                   host.environment(),

@@ -70,8 +70,8 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
   }
 
   /**
-   * Switches to a newly restored cluster, and checks that cached reads return its contents. Only
-   * sharded keys are cached, so writes to the etcd-compatible keyspace are skipped.
+   * Switches to a newly restored cluster, and checks that cached reads return its contents. Writes
+   * to etcd's keys are skipped, because a separate group stores those and they are never cached.
    *
    * @param writes the numbered writes that a simulated client made to the original cluster
    * @param restored the numbers of the writes that the new cluster contains
@@ -86,7 +86,7 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
     groups = machines;
     restores++;
     // A write counts as a mismatch until the cache returns the right result. A fallback (the cache
-    // asks for an ordinary read instead) therefore fails the check.
+    // asks for an uncached read instead) therefore fails the check.
     BitSet mismatches = new BitSet();
     for (Write write : writes) {
       mismatches.set(write.number(), !write.isInEtcdKeyspace());

@@ -19,7 +19,8 @@ final class ChainReader {
 
   /**
    * Returns whether the state machine contains the write, or empty if its group does not serve the
-   * key's slot.
+   * key's slot. The write went either to etcd's keys, which one MVCC group stores, or to the keys
+   * that are spread over the other groups by slot.
    */
   static Optional<Boolean> contains(StateMachine machine, Write write) {
     if (write.isInEtcdKeyspace()) {

@@ -46,7 +46,8 @@ final class CommittedLogs {
   }
 
   private void recordResult(int group, byte[] bytes) {
-    // The ids from KEYSPACE on belong to etcd-style groups, and the lower ones to sharded groups.
+    // The ids from KEYSPACE on belong to etcd-style groups, and the lower ones to groups that store
+    // keys by slot.
     if (group >= Topology.KEYSPACE) {
       CommandResult result = Protobufs.parse(CommandResult.parser(), bytes);
       recordRevisionOrIndex(result.getRevision());

@@ -68,7 +68,8 @@ public final class RecoveryCheck {
         scheduledChecks
             .removeFirst()
             .accept(hosts.stream().filter(other -> !other.equals(host)).toList());
-        // Copy the survivor's state and log, and replay them in its simulated process.
+        // Copy the survivor's state and log (false: not only the state), and replay them in its
+        // simulated process.
         RouterProcess process = Objects.requireNonNull(host.router());
         var _ =
             host.runtime()
@@ -96,6 +97,7 @@ public final class RecoveryCheck {
             .build();
     try (Replay replay =
         log.replay(group, Workspace.inMemory(new SimulatedDisk()), ProgressMeter.silent())) {
+      // The result is empty if the group does not serve the key's slot.
       if (!ChainReader.contains(replay.machine(), write).orElse(true)) {
         throw new Violation(
             "a recovery keeps what the survivor has acknowledged",

@@ -114,6 +114,7 @@ final class RestoreCheck {
     this.logs = logs;
     this.writes = writes;
     this.cache = world.hasReadCaches() ? new CacheRestoreCheck(world) : null;
+    // An arbitrary id keeps this random stream independent of all others.
     this.random = world.randomStream(22_003, 0);
     // The restore uses the simulation's true time. Injected faults may have set the nodes' clocks
     // ahead of it.
@@ -202,6 +203,7 @@ final class RestoreCheck {
       List<Replay> oldGroups, long cutMillis, @Nullable TakenCut cut, Workspace workspace)
       throws IOException {
     int count = 1 + random.nextInt(4);
+    // Sharded (KV) groups own slots, unlike etcd-style (MVCC) groups. A KvCopy reads their state.
     List<KvCopy> sharded =
         oldGroups.stream().filter(Replay::isKv).map(it -> new KvCopy(it.engine())).toList();
     world.coverage().hitIf(sharded.size() != count, CoverageMark.RESTORED_INTO_OTHER_GROUPS);
@@ -223,7 +225,7 @@ final class RestoreCheck {
     RestoredCluster cluster =
         Rebuild.of(oldGroups, state, options, workspace, ProgressMeter.silent());
     // Sharded groups have ids below KEYSPACE. Their options assign no slots, because the restored
-    // state already has them. The others are etcd-style groups.
+    // state already has them.
     SortedMap<Integer, StateMachine> machines = new TreeMap<>();
     for (RestoredCluster.Group group : cluster.groups()) {
       machines.put(

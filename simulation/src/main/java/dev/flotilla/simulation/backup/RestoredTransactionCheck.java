@@ -52,6 +52,7 @@ record RestoredTransactionCheck(
     StateMachine primary = owner.apply(commit.getCommit().getAttempt().getAnchorSlot());
     CommandResult result =
         Protobufs.parse(CommandResult.parser(), RestoreCheck.apply(primary, commit.toByteArray()));
+    // FENCED means that the Commit had no effect, and that its attempt can never commit.
     marks.hitIf(
         result.getStatus() == Status.STATUS_FENCED, CoverageMark.COMMIT_REFUSED_AFTER_RESTORE);
   }

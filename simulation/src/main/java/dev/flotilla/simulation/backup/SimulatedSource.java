@@ -82,7 +82,9 @@ final class SimulatedSource implements ClusterSource {
   /** Supplies the cluster state, which it rebuilds from the metadata group's log. */
   private final MetadataChecker metaChecker;
 
+  /** The backup components of each simulated node, which serve checkpoints and take cuts. */
   private final BackupNodes nodes;
+
   private final SplittableRandom random;
   private final List<TakenCut> cuts = new ArrayList<>();
   private BackupRecord record = BackupRecord.getDefaultInstance();

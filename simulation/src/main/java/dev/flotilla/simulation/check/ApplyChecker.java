@@ -18,7 +18,10 @@ final class ApplyChecker {
   private record EntryDigest(long term, long resultsHash) {}
 
   private final int group;
+
+  /** Records which situations the simulation run has reached. */
   private final CoverageMarks marks;
+
   private final CommandChecker commands;
   private final Map<Long, EntryDigest> digestsByIndex = new HashMap<>();
   private final Map<Long, Long> stateHashesByIndex = new HashMap<>();

@@ -17,8 +17,11 @@ import java.util.function.LongSupplier;
 /**
  * A decorator that checks the simulator's invariants on the calls to a replica's state machine.
  *
+ * @param checker compares the results and states of the group's replicas
  * @param maxClockMillis supplies an upper bound for the group's clock, the replicated time with
  *     which the leader timestamps log entries
+ * @param world the simulation run, which records violations and counts the noteworthy situations
+ *     reached (coverage marks)
  */
 record CheckedStateMachine(
     int node, StateMachine machine, ApplyChecker checker, LongSupplier maxClockMillis, World world)

@@ -9,7 +9,11 @@ import java.util.List;
  */
 public interface CommandChecker {
 
-  /** Called once for each entry, in order, when the first replica has applied it. */
+  /**
+   * Called once for each entry, in order, when the first replica has applied it.
+   *
+   * @param results the result of each command, because one entry may hold several
+   */
   void onApplied(CommittedEntry entry, List<byte[]> results);
 
   /**

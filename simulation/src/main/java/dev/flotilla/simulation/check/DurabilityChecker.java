@@ -22,6 +22,8 @@ final class DurabilityChecker {
   private record Campaign(long term, long lastTerm, long lastIndex) {}
 
   private final String name;
+
+  /** Counts the noteworthy situations that the simulation reaches. */
   private final CoverageMarks marks;
 
   /** The last vote request of each candidate. */

@@ -294,6 +294,7 @@ final class IntentChecker {
         marks.hit(CoverageMark.STALE_ROLLBACK_IGNORED);
       }
       header.isResolving = true;
+      // A Resolve does limited work, so only its first header is certain to have been reached.
       header.hasOutcome |= i == 0;
       if (i < resolvedCount) {
         headers.remove(headerId);

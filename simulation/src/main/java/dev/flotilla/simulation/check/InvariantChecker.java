@@ -425,6 +425,7 @@ public final class InvariantChecker implements RunObserver {
     }
   }
 
+  /** Captures the state at a read's arrival, against which its reply is checked. */
   @Override
   public ReadArrival onReadArrival(Host host, int group) {
     ReplicaView view = host.view(group);

@@ -30,10 +30,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Checks the commands and queries of one simulated group of the sharded store. Within a slot, each
- * pair of client id and sequence number identifies one command, which takes effect at most once and
- * always gets the same response, even after a move (slot migration) to another group. Coverage
- * marks count the situations that a run has reached.
+ * Checks the commands and queries of one simulated group that owns slots, as opposed to an
+ * etcd-style group. Within a slot, each pair of client id and sequence number identifies one
+ * command, which takes effect at most once and always gets the same response, even after a move
+ * (slot migration) to another group. Coverage marks count the situations that a run has reached.
  */
 public final class KvCommandChecker implements CommandChecker {
   private final int group;

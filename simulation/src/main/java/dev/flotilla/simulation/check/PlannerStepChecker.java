@@ -36,12 +36,13 @@ public final class PlannerStepChecker {
   /**
    * A step that the planner has started.
    *
-   * @param rule the reason for the step. EVACUATE moves a leader off a degraded node or one that is
-   *     paused (in maintenance mode), and PREFER to a preferred site (data center). REPAIR replaces
-   *     a dead node's replica, DRAIN empties a node on an operator's order, and SPREAD distributes
-   *     voters over zones. SHARE, REPLICAS and LEADERS balance data sizes, replica counts and
-   *     leader counts. EVACUATE, REPAIR and DRAIN are urgent, and the other rules are optional
-   * @param atNanos the time at which the driver decided on the step
+   * @param rule the reason for the step. EVACUATE moves a leader off a node that is slow
+   *     ("degraded") or paused for maintenance, and PREFER to a preferred site (data center).
+   *     REPAIR replaces a dead node's replica, DRAIN empties a node on an operator's order, and
+   *     SPREAD distributes voters over zones. SHARE, REPLICAS and LEADERS balance data sizes,
+   *     replica counts and leader counts. EVACUATE, REPAIR and DRAIN are urgent, and the other
+   *     rules are optional
+   * @param atNanos the virtual time ("timeline") at which the driver decided on the step
    */
   private record StartedStep(PlacementRule rule, int group, int from, int to, long atNanos) {
     StartedStep(Cause cause, int group, int from, int to) {
@@ -69,8 +70,9 @@ public final class PlannerStepChecker {
   private final World world;
 
   /**
-   * The history of the nodes' true conditions. A {@code MAYBE_} condition holds during any fault
-   * that could have the effect; "unreported" means that the node's reports are late or missing.
+   * The history of the nodes' true conditions. A node is {@code NOT_READY} until it reaches a
+   * minimum uptime. A {@code MAYBE_} condition holds during any fault that could have the effect;
+   * "unreported" means that the node's reports are late or missing.
    */
   private final NodeConditions conditions;
 

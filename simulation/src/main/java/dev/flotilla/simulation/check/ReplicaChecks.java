@@ -13,8 +13,13 @@ import dev.flotilla.simulation.world.Violation;
  */
 final class ReplicaChecks {
   final DurabilityChecker durability;
+
+  /** Checks that a leader steps down when no quorum responds. */
   final QuorumContactChecker quorumContact;
+
+  /** Checks that reads and read leases rest on heartbeats that a quorum has acknowledged. */
   final HeartbeatRoundChecker heartbeatRounds;
+
   final ElectionChecker election;
 
   /** The last log index that the replica has sent to followers as leader since its last start. */

@@ -60,6 +60,10 @@ final class RollCallChecker {
     }
   }
 
+  /**
+   * Sends the node a roll call, and checks that a successful ({@code APPLIED}) reply reports at
+   * least this term.
+   */
   private static void requireTerm(Host host, int group, long term) {
     Request.Builder call =
         Request.newBuilder()

@@ -47,9 +47,14 @@ public final class SiteChecker {
 
   private record Voters(Set<Integer> nodes, long index, long sinceNanos) {}
 
+  /** The simulated cluster, with its hosts and virtual time. */
   private final World world;
+
   private final Topology topology;
+
+  /** Supplies the cluster state, which it rebuilds from the metadata group's log. */
   private final MetadataChecker metaChecker;
+
   private final SiteOutageTracker outages;
 
   // Both maps are keyed by group.

@@ -13,8 +13,8 @@ import dev.flotilla.simulation.world.Violation;
 import java.util.List;
 
 /**
- * Consistency checks that scan all records of a simulated group of the sharded store. An intent is
- * the stored lock and pending write of a transaction too large for one log entry, and a part is a
+ * Consistency checks that scan all records of a simulated group that owns slots. An intent is the
+ * stored lock and pending write of a transaction too large for one log entry, and a part is a
  * sub-record of a key, such as a page of a collection's B+tree.
  */
 public final class StateAudits {

@@ -64,9 +64,8 @@ record AggressiveResolver(LockResolver.Node node, GroupCalls groups, int lockTim
   @Override
   public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
     Command.Builder step = Protobufs.parse(Command.parser(), command).toBuilder();
-    // A ballot is the number that orders conflicting transactions. Those too large for one log
-    // entry always have ballot 1. Make their Resolve, the request that releases locks, take several
-    // batches.
+    // Transactions that are too large for one log entry always have the ballot (priority in
+    // conflicts) 1. Make their Resolve, the request that releases locks, take several batches.
     if (step.getResolve().getAttempt().getBallot() == 1) {
       step.getResolveBuilder().setMaxRecords(2);
     }

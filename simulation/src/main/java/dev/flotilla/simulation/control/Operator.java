@@ -52,7 +52,10 @@ public final class Operator {
   private record AdminRequest(RouterProcess process, CompletableFuture<?> done) {}
 
   private final World world;
+
+  /** Supplies the current cluster state, which it rebuilds from the metadata group's log. */
   private final MetadataChecker metaChecker;
+
   private final Function<RouterProcess, NodeCalls> nodeCalls;
   private final List<AdminRequest> requests = new ArrayList<>();
   private int addedGroups;
@@ -84,8 +87,8 @@ public final class Operator {
   }
 
   /**
-   * Adds a group of the sharded store. If the selector is odd and a group is draining, cancels that
-   * group's removal instead.
+   * Adds a group that takes over a share of the slots. If the selector is odd and a group is
+   * draining, cancels that group's removal instead.
    */
   public void addGroup(int selector) {
     Optional<GroupSpec> draining =

@@ -42,13 +42,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class SimulatedControlPlane {
   private final World world;
+
+  /** Supplies the current cluster state, which it rebuilds from the metadata group's log. */
   private final MetadataChecker metaChecker;
+
   private final InitialClusterState initialState;
 
   /** Drops, delays and replays the steps of moves, and triggers faults at chosen steps. */
   private final StepInterceptor stepInterceptor;
 
+  /** The simulated administrator who reconfigures the cluster. */
   private final Operator operator;
+
   private final @Nullable SimulatedPlacement placement;
   private final Map<Integer, SimulatedNodeControl> nodes = new TreeMap<>();
 

@@ -24,7 +24,8 @@ import java.util.function.Supplier;
 /**
  * Runs the production heartbeats and health reports in every simulated node and balancer process. A
  * {@link RouterProcess} provides such a process's timers, connections and router, which sends
- * requests to group leaders.
+ * requests to group leaders. {@code PlacementLimits.HEALTH} holds the simulation's settings for
+ * failure detection.
  */
 final class SimulatedHealth {
   private final World world;

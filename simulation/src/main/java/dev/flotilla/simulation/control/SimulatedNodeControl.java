@@ -75,6 +75,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
 
   void start() {
     SimulatedPlacement placement = controlPlane.placement();
+    // Failure detection runs only in simulations with automatic placement of replicas and leaders.
     if (placement != null) {
       placement.health().start(host, process, this::state);
     }

@@ -42,7 +42,11 @@ public final class SimulatedPlacement {
   private static final long MAX_PLAN_AGE_NANOS = 2 * PlacementLimits.HEALTH.interval().toNanos();
 
   private final World world;
+
+  /** Follows the metadata group's log, and reports each change of the cluster state. */
   private final MetadataChecker metaChecker;
+
+  /** Runs the heartbeats and health reports in every simulated process. */
   private final SimulatedHealth health;
 
   /**

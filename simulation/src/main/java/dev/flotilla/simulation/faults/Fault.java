@@ -83,8 +83,8 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
 
     // The kinds below need the control plane: the metadata group and its driver.
     /**
-     * An operator adds a group of the sharded store. An odd amount instead cancels a group's
-     * pending removal, if there is one.
+     * An operator adds a group that gets a share of the slots. An odd amount instead cancels a
+     * group's pending removal, if there is one.
      */
     ADD_GROUP,
     /** An operator adds a group that gets no slots. */
@@ -101,7 +101,10 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
      * duration.
      */
     DRAIN_NODE,
-    /** A leader is killed at a step of a move. The amount encodes a {@link StepTarget}. */
+    /**
+     * A leader is killed at a step of a move. The amount encodes a {@link StepTarget}: the step,
+     * and which of the groups involved is hit.
+     */
     KILL_AT_STEP,
     /** A leader is isolated at a step of a move. The amount encodes a {@link StepTarget}. */
     ISOLATE_AT_STEP,
@@ -245,7 +248,10 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
      * before the next move blocks access to its slots.
      */
     RESOLVES_HELD_IN_MOVE,
-    /** The free space of every disk drops below the reserve that ordinary writes must leave. */
+    /**
+     * The free space of every disk drops into the reserve that is kept for commands that free
+     * space.
+     */
     DISKS_IN_RESERVE,
 
     // The kinds below need balancers with read caches.

@@ -208,6 +208,7 @@ public record FaultPlanner(
           case LATE_REPORTS -> 100 + random.nextInt(2_000);
           // The percentage of the disk that other programs use.
           case CROWDED_DISK -> 70 + random.nextInt(25);
+          // The maximum number of replicas per node.
           case REPLICA_LIMIT -> 1 + random.nextInt(4);
           // Unlike KILL, DEATH is permanent. STUTTER suspends a node repeatedly, and NO_BALANCER
           // disconnects it from all balancers.
@@ -216,26 +217,30 @@ public record FaultPlanner(
           case PLACEMENT_PAUSED, BALANCE_BYTES, TARGET_DOWN, MAJORITY_LOST, LEADER_DESERTED -> 0;
           // The step at which a backup takes a consistent cut (one log position per group).
           case CUT_AT_STEP -> random.nextInt(MoveStep.values().length);
+          // Wall-clock errors, in hours for the nodes and in days for the agent.
           case CLOCKS_AHEAD -> 1 + random.nextInt(2);
           case AGENT_CLOCK_WRONG -> random.nextBoolean() ? 30 : -30;
           case BACKUPS_DAMAGED -> 0;
-          // Selects a step of an ordinary two-phase commit, and whether the fault precedes or
-          // follows it.
+          // Selects a step of two-phase commit, and whether the fault precedes or follows it.
+          // ORDINARY excludes the steps of transactions that are too large for one log entry.
           case COORDINATOR_DIES, COORDINATOR_STALLS -> random.nextInt(TxnStep.ORDINARY_ENCODINGS);
           case TXN_TROUBLE -> 2 + random.nextInt(30);
           case HASTY_RESOLVERS -> random.nextInt(300);
-          // These kinds delay the release of locks, and reduce free space below the reserved
-          // minimum.
+          // The first kind delays the release of transactions' locks during a move. The second
+          // reduces the free disk space below the reserved minimum.
           case RESOLVES_HELD_IN_MOVE, DISKS_IN_RESERVE -> 0;
           case SITE_LINK_CUT -> 1 + random.nextInt(topology.zones());
           case SITE_SLOW -> 20 + random.nextInt(400);
           case LONG_COOLDOWN, SITE_CUT, SITE_DEATH -> 0;
+          // The number of writes to the backup storage until the kill.
           case AGENT_KILLED -> 1 + random.nextInt(12);
           // FULL_TARGET fills the disks of a move's destination group. SATURATED_SLOT floods a slot
           // of the next move with writes.
           case ADD_EMPTY_GROUP, FULL_TARGET, SECOND_DRIVER, SATURATED_SLOT -> 0;
+          // MEMBERS changes a group's Raft membership, and WEIGH_GROUP its share of the slots.
           case BIT_ROT, MEMBERS, ADD_GROUP, REMOVE_GROUP, WEIGH_GROUP ->
               random.nextInt(Integer.MAX_VALUE);
+          // WIPE restarts a node with an empty disk.
           case KILL, POWER_LOSS_OF_ALL, PAUSE, ISOLATE, CONNECTION_BREAK, BALANCER_RESTART, WIPE ->
               0;
           case BALANCER_PAUSE -> random.nextInt(topology.balancers());

@@ -138,7 +138,7 @@ public final class Nemesis {
         afterDuration(fault, () -> host.setFreeBytes(-1));
       }
       case WIPE -> damage(fault, host, host::wipe);
-      // The amount seeds the random choice of the bit.
+      // The amount and an arbitrary constant seed the random choice of the bit.
       case BIT_ROT ->
           damage(fault, host, () -> host.flipBit(world.random().longAt(fault.amount(), 3)));
       case WALL_JUMP -> host.clock().shiftWallClock(fault.amount() * 1_000L);
@@ -212,7 +212,7 @@ public final class Nemesis {
   }
 
   /**
-   * Splits the network in two.
+   * Splits the network in two. Bit i of the fault's amount selects the side of the i-th endpoint.
    *
    * @param bridge the node that still reaches both sides, or 0 for none
    */
@@ -228,6 +228,10 @@ public final class Nemesis {
     }
   }
 
+  /**
+   * Strands the host together with one balancer, which sends a burst of writes, on one side of a
+   * partition.
+   */
   private void isolateWithBalancer(Fault fault, Host host) {
     Balancer companion = world.balancers().get(fault.amount() % world.balancers().size());
     burst.accept(companion);

@@ -89,6 +89,7 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
     nemesis.afterDuration(fault, () -> operator.resetPlacementSetting(key));
   }
 
+  /** Puts the node into maintenance mode. With an amount of 1, the node is also killed. */
   private void startMaintenance(Fault fault, Host host) {
     operator.pauseNode(host.id());
     if (fault.amount() == 1 && fault.forMillis() > MAINTENANCE_DELAY_MILLIS) {
@@ -129,6 +130,7 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
    * lost data and not yet rejoined its groups.
    */
   private boolean canTolerateLossOf(List<Host> victims) {
+    // A node that the operator has begun to remove (drain) does not count.
     long nodes =
         world.hosts().stream().filter(host -> host.startCount() > 0).count()
             - (operator.hasDrained() ? 1 : 0);

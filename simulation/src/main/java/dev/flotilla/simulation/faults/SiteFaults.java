@@ -12,6 +12,10 @@ import java.util.function.IntPredicate;
 /**
  * Injects the simulated faults that partition, slow down or destroy a whole site (data center). A
  * fault's amount is the other site of a cut link, or the added round-trip time in milliseconds.
+ *
+ * @param world the simulated hosts and network, whose coverage marks count the situations that a
+ *     run reaches
+ * @param nemesis the general fault injector, which undoes a fault after its duration
  */
 record SiteFaults(World world, Operator operator, Nemesis nemesis) {
   void inject(Fault fault, int site) {

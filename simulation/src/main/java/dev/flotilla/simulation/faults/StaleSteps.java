@@ -84,8 +84,9 @@ record StaleSteps(World world, Consumer<Request> deliver) {
       send(request, rollback(attempt), 0);
     } else if (Sequence.of(attempt) == Sequence.DUPLICATE_STEPS
         && step.getLargeStep().getLeaseMillis() == 0) {
-      // Use the same delay for all steps of an attempt, because a duplicate Stage or Prepare (which
-      // store the writes) has an effect only after the duplicate Lock.
+      // Duplicate every step but Begin and Renew. All steps of an attempt get the same delay,
+      // because a duplicate that stores writes has an effect only after the duplicate that locks
+      // their keys.
       double exponent = Math.sqrt(new SplittableRandom(attempt.getRandom()).nextDouble());
       send(request, step, Math.round(StrictMath.pow(MAX_DUPLICATE_DELAY_MILLIS, exponent)));
     }

@@ -148,7 +148,8 @@ public final class TxnFaults implements RequestFilter {
 
   /**
    * Kills or suspends the sender if a fault is armed for this step, and then runs the continuation
-   * in the sender's process.
+   * in the sender's process. Such a fault's {@code amount} encodes the step, and whether to strike
+   * before the request or after the response.
    */
   private void triggerArmedFault(
       TxnStep step, boolean afterResponse, RouterProcess sender, Runnable continuation) {

@@ -31,6 +31,7 @@ public enum TxnStep {
   LARGE_COMMIT(CoverageMark.DIED_AT_LARGE_COMMIT),
   LARGE_RESOLVE(CoverageMark.DIED_AT_LARGE_RESOLVE);
 
+  /** The steps of ordinary transactions, meaning those that are not {@link #LARGE}. */
   public static final List<TxnStep> ORDINARY = List.copyOf(EnumSet.range(PREPARE, SNAPSHOT));
 
   /**
@@ -67,7 +68,7 @@ public enum TxnStep {
   }
 
   /**
-   * Returns the step that a request to the sharded store performs, or null if the request is not
+   * Returns the step that a request to a slot-owning group performs, or null if the request is not
    * part of a transaction.
    */
   static @Nullable TxnStep of(RequestOrBuilder request) {

@@ -75,6 +75,7 @@ final class FieldExpiryClients {
     return hashes.stream().map(Hash::key);
   }
 
+  /** Starts one random operation, unless too many are in flight. */
   void begin() {
     ports.forEach(SimulatedRedisPort::startReclaimingExpiredFields);
     if (inFlight >= MAX_IN_FLIGHT) {

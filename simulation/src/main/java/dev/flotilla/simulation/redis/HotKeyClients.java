@@ -84,6 +84,7 @@ final class HotKeyClients {
     SimulatedRedisPort.Connection connection = port.connectLongLived(false);
     inFlight++;
     connection.sendForLastReply(List.of(LargeJobClients.setAll(prefix)), _ -> {});
+    // Close when the job sends its next request to a group.
     port.atNextLargeStep(connection::close);
     world.afterMillis(
         OTHER_KEY_TIMEOUT_MILLIS,

@@ -25,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class LargeJobClients {
   /**
-   * The number of keys that a job writes. Simulations lower the size limits of ordinary
-   * transactions, so this many keys always make a job large.
+   * The number of keys that a job writes. Simulations lower the size from which a job counts as
+   * large, so this many keys always suffice.
    */
   static final int KEYS = 7;
 

@@ -20,7 +20,8 @@ import java.util.stream.Stream;
 /**
  * Checks Pub/Sub, keyspace notifications and client-side caching (CLIENT TRACKING) with simulated
  * Redis listeners and writers. Each <i>item</i> is one transaction that creates a unique key and
- * may publish that key's name.
+ * may publish that key's name. The {@link World} is the simulation's environment, whose coverage
+ * marks count the situations that a run has reached.
  */
 final class ListeningSessions {
 
@@ -32,7 +33,10 @@ final class ListeningSessions {
 
   private static final EventFlags FLAGS = Objects.requireNonNull(EventFlags.parse("Es"));
   private static final String KEY_EVENTS = "__keyevent@0__:sadd";
+
+  /** The channel for PUBLISH, whereas the shard channels are for SPUBLISH. */
   private static final String PLAIN_CHANNEL = "news";
+
   private static final List<String> SHARD_CHANNELS = List.of("shard:a", "shard:b", "shard:c");
   private static final Pattern KEY = Pattern.compile("item:(\\d+)");
 

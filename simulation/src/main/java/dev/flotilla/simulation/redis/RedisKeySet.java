@@ -53,7 +53,10 @@ final class RedisKeySet {
   final String set;
   final String sortedSet;
   final String stream;
+
+  /** A list with a short TTL, which the linearizability check does not cover. */
   final String expiring;
+
   private final List<SentStep> history = new ArrayList<>();
 
   /** Creates the key set with the given number. In every fourth set, all keys share a slot. */
@@ -96,6 +99,8 @@ final class RedisKeySet {
   /**
    * Records, as a read, that all keys had these contents at one instant between the two times.
    * {@link RedisModel#keys} maps each key to its value.
+   *
+   * @param where the label that stands for the read's command in the history
    */
   void recordSnapshot(String where, RedisModel contents, long beganNanos, long endedNanos) {
     RedisStep read =

@@ -27,6 +27,10 @@ import java.util.stream.Stream;
  * through all balancers, and checks the replies and the stored data. A large job is a command that
  * runs as a multi-step transaction with two-phase locking, and a part is a sub-record of a key,
  * such as a page of a collection's B+tree.
+ *
+ * <p>The main clients work on a key set: a few keys with the history of all steps on them. They
+ * switch to a new set when the history is full, before it becomes too expensive to check. A port is
+ * one balancer's Redis server.
  */
 public final class RedisWorkload {
   /** The maximum size of a stored value. The root page of a hash holds up to half this size. */
@@ -96,7 +100,7 @@ public final class RedisWorkload {
    * Lowers the size threshold, so that even commands on a few records run as large jobs. Must be
    * called before the first command.
    *
-   * @param onlyHotKeys whether to replace the usual clients with the {@link HotKeyClients}, and
+   * @param onlyHotKeys whether to replace the main clients with the {@link HotKeyClients}, and
    *     inject no faults into the Redis servers
    */
   public void useLargeJobs(TxnChecker checker, boolean onlyHotKeys) {
@@ -160,8 +164,8 @@ public final class RedisWorkload {
   }
 
   /**
-   * Stops the ordinary clients, whose conflicts would prevent the balancer from combining writes
-   * into shared transactions.
+   * Stops the main clients, whose conflicts would prevent the balancer from combining writes into
+   * shared transactions.
    */
   public void sendOnlyBursts() {
     sendsOnlyBursts = true;

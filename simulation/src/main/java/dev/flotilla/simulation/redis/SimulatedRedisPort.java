@@ -107,8 +107,8 @@ final class SimulatedRedisPort {
     this.loops = new SimulatedLoops(world, process, random.split());
     Router router = process.router();
     TaskLoop loop = new TaskLoop(process, process.environment());
-    // The watches read each group's change feed through the router, which sends a request to its
-    // group's leader.
+    // With DirectFeeds, each watch polls the groups' changes separately. The router sends each
+    // request to its group's leader.
     KeyWatches watches =
         new KeyWatches(
             router,
@@ -131,6 +131,7 @@ final class SimulatedRedisPort {
             new FaultInjectingRouter(
                 router,
                 random.split(),
+                // The percentage of requests that get a short timeout.
                 hasFaults ? 5 * random.nextInt(3) : 0,
                 unwritableKeys,
                 this::onLargeStep),

@@ -32,6 +32,7 @@ final class StalledPipelines {
     return inFlight == 0;
   }
 
+  /** Starts one check against the given balancer's Redis server. */
   void begin(SimulatedRedisPort port) {
     String first = "first:" + ++count;
     String second = "second:" + count;

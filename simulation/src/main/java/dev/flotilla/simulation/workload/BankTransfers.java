@@ -24,6 +24,8 @@ public final class BankTransfers {
   private static final int MAX_AMOUNT = 9;
 
   private final List<String> accounts;
+
+  /** Checks observed balances against the constant total and the recorded transfers. */
   private final Bank bank;
 
   BankTransfers(World world, int count) {

@@ -41,6 +41,7 @@ final class BatchingSender {
     List<KvRequest> batch = new ArrayList<>();
     for (int left = 1 + random.nextInt(MAX_COUNTERS); left > 0; left--) {
       byte[] key = Operations.bytes(KeyHistory.INCREMENT_ONCE_PREFIX.toStringUtf8() + ++counters);
+      // Add 1, with no lower bound on the sum.
       batch.add(KeyWrites.add(key, 1, Long.MIN_VALUE));
     }
     int position = random.nextInt(batch.size() + 1);

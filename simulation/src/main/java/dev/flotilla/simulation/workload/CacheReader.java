@@ -19,7 +19,8 @@ import java.util.TreeMap;
  * A simulated client that repeatedly reads a few of the other clients' keys from the cache of a
  * balancer (a {@link RouterProcess}), without waiting for the responses. Most reads must be
  * linearizable, and the rest allow bounded staleness. Results are checked against the history of
- * all changes that the groups have applied.
+ * all changes that the groups have applied. A {@link CheckedLookup} is one cache read, which also
+ * verifies that the cache has confirmed its hits with a quorum.
  */
 final class CacheReader extends SequentialClient {
   private static final int HOT_KEYS = 4;

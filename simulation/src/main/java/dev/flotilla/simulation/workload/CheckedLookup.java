@@ -23,6 +23,9 @@ final class CheckedLookup extends Lookup {
 
   /**
    * Creates a lookup that reads all keys atomically. Must be called on the process's event loop.
+   *
+   * @param process the simulated balancer
+   * @param check verifies the values after a hit
    */
   CheckedLookup(
       World world, RouterProcess process, List<ByteString> keys, Consumer<CheckedLookup> check) {

@@ -29,9 +29,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated clients of an elastic cluster, meaning one with moves (slot migrations). Combines
- * the workloads of the sharded store and of an etcd-compatible keyspace (an MVCC group). Further
- * clients list and watch keys across groups, list keys while unaware of moves (as release 0.1
- * does), and resend old commands whose slots may have moved.
+ * the workloads of the sharded store, whose keys are spread over groups by slot, and of an
+ * etcd-compatible keyspace, whose separate keys are all in one MVCC group. Further clients list and
+ * watch keys across groups, list keys while unaware of moves (as release 0.1 does), and resend old
+ * commands whose slots may have moved.
  */
 public final class ElasticWorkload extends Workload {
 
@@ -122,6 +123,7 @@ public final class ElasticWorkload extends Workload {
    * Adds Redis clients.
    *
    * @param withListeners whether to test Pub/Sub, keyspace notifications and CLIENT TRACKING too
+   * @param withKeyCounts whether to test DBSIZE too
    */
   public RedisWorkload addRedis(WorkloadPlan plan, boolean withListeners, boolean withKeyCounts) {
     SplittableRandom random = world.randomStream(25_001, 0);
@@ -167,8 +169,8 @@ public final class ElasticWorkload extends Workload {
   }
 
   /**
-   * Replaces the ordinary Redis clients with bursts of concurrent writes. Must be called after
-   * {@link #addRedis}.
+   * Replaces the commands of the clients that {@link #addRedis} has added with bursts of concurrent
+   * writes.
    */
   public void addRedisBursts() {
     RedisWorkload workload = Objects.requireNonNull(redis);

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * A simulated client that writes one short-lived key at a time and reads it through all balancers
  * until it expires. Reads go either to the leader or, with a {@link CheckedLookup}, only to the
  * balancer's linearizable read cache. No read may see the key in an earlier {@link Stage} than a
- * previously completed read did.
+ * previously completed read did. Coverage marks count the situations that a run has reached.
  */
 final class ExpiryReader extends SequentialClient {
   /**
@@ -44,7 +44,10 @@ final class ExpiryReader extends SequentialClient {
     final byte[] key;
     final long createdNanos;
     Stage seen = Stage.UNWRITTEN;
+
+    /** Whether a request that adds a TTL has been sent. */
     boolean isTouched;
+
     long deadlineMillis;
     int readsAfterExpiry;
 

@@ -56,7 +56,10 @@ final class GroupWatcher {
   private final ByteString rangeEnd;
   private final boolean longPolls;
 
-  /** Whether the watcher has caught up and its next read is a long poll. */
+  /**
+   * Whether the watcher has caught up and its next read is a long poll, which the replica delays
+   * until it has applied an entry after {@link #index}.
+   */
   private boolean isWaiting;
 
   /** Whether the run is in its final check, in which reads are linearizable instead of stale. */

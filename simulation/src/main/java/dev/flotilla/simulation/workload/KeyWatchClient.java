@@ -27,8 +27,8 @@ import java.util.TreeMap;
 /**
  * A simulated client that watches the keys recorded in {@link KeyHistory} across all groups, using
  * the production {@link KeyWatches}. The client occasionally disconnects and resumes from its
- * position through a random balancer. Each key's changes must arrive once and in order, unless the
- * watch reports a gap.
+ * position (the next log index of each group) through a random balancer. Each key's changes must
+ * arrive once and in order, unless the watch reports a gap.
  */
 final class KeyWatchClient implements KeyWatch.Listener {
   private static final String RULE = "a watch has each change of a key once, in order";
@@ -64,7 +64,8 @@ final class KeyWatchClient implements KeyWatch.Listener {
         world.balancers().get(random.nextInt(world.balancers().size())).process();
     Router router = process.router();
     TaskLoop loop = new TaskLoop(process, process.environment());
-    // The watches read each group's changes through the router, which sends requests to the groups.
+    // DirectFeeds polls each group's changes separately for each watch. The router sends those
+    // requests to the groups.
     KeyWatches watches =
         new KeyWatches(
             router,
@@ -181,10 +182,7 @@ final class KeyWatchClient implements KeyWatch.Listener {
     onProgress(next);
   }
 
-  /**
-   * Returns the number of changes up to and including the last one before the position. A position
-   * holds the next log index of each group.
-   */
+  /** Returns the number of changes up to and including the last one before the position. */
   private static int countBefore(List<Change> changes, WatchPosition position) {
     int count = changes.size();
     while (count > 0

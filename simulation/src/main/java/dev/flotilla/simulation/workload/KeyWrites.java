@@ -28,12 +28,14 @@ final class KeyWrites {
     return new Write(Command.newBuilder().setDelete(delete.setReturnValue(returnValue)));
   }
 
+  /** Returns a write that gives a key a new TTL and returns its value. */
   static Write getAndTouch(byte[] key, long ttlMillis) {
     Touch.Builder touch = Touch.newBuilder().setKey(unsafeWrap(key)).setCondition(Conditions.NONE);
     return new Write(
         Command.newBuilder().setTouch(touch.setTtlMillis(ttlMillis).setReturnValue(true)));
   }
 
+  /** Returns a write that adds to a counter, unless the sum would be below {@code min}. */
   static Write add(byte[] key, long delta, long min) {
     Add.Builder add = Add.newBuilder().setKey(unsafeWrap(key)).setDelta(delta);
     return new Write(Command.newBuilder().setAdd(add.setMin(min).setMax(Long.MAX_VALUE)));

@@ -28,9 +28,9 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * The simulated clients of the hash-sharded key-value store. Records their history and checks it
- * for linearizability. A run ends with a final read of all keys. Checkers also verify each command
- * as a group applies it.
+ * The simulated clients of the keys that are spread over groups by slot, as opposed to those of an
+ * etcd-style group. Records their history and checks it for linearizability. A run ends with a
+ * final read of all keys. Checkers also verify each command as a group applies it.
  */
 public final class KvWorkload extends Workload {
   private static final int FINAL_READERS = 1;
@@ -75,6 +75,7 @@ public final class KvWorkload extends Workload {
     this.slotOwnership = new SlotOwnership(world.coverage(), metaChecker);
     this.txnChecker = new TxnChecker(world, slotOwnership, keyHistory);
     this.plan = plan;
+    // The bounds are the number of concurrent clients (workers) and of operations per key.
     this.recorder =
         new Recorder(
             () -> world.timeline().nowNanos(),

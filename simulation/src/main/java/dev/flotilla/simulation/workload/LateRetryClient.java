@@ -35,6 +35,8 @@ final class LateRetryClient extends SequentialClient {
     }
     KvRequest add = KeyWrites.add(Operations.bytes("retried-" + key), 1, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
+    // The zeros are the default timeout, the id's upper half, and the watermark of received
+    // responses, which never advances.
     var _ =
         balancer
             .router()

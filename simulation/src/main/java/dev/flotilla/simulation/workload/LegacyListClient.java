@@ -20,6 +20,7 @@ import java.util.TreeMap;
  * A simulated client that lists keys as release 0.1 does: it queries the groups of the initial
  * consistent-hash ring, and is unaware of slot migrations. Each listing must either be rejected or
  * agree with the {@link KeyHistory}, which records all changes under {@code CHECKED_PREFIX}.
+ * Coverage marks count the situations that a run has reached.
  */
 final class LegacyListClient extends SequentialClient {
   private static final int ATTEMPTS = 4;

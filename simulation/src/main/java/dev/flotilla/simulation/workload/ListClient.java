@@ -61,6 +61,9 @@ final class ListClient extends SequentialClient {
         this::end);
   }
 
+  /**
+   * Checks a page and requests the next. Coverage marks record which situations a run has reached.
+   */
   private void onPage(KvAnswer response, int limit) {
     if (!(response instanceof KvAnswer.Keys page)) {
       marks.hit(CoverageMark.COMMAND_REFUSED);

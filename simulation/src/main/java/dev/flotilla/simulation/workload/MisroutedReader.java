@@ -21,6 +21,7 @@ import java.util.SplittableRandom;
  * KvCommandChecker} checks that a group never exposes slots that it does not serve.
  */
 final class MisroutedReader extends SequentialClient {
+  /** Supplies the current cluster state, which it rebuilds from the metadata group's log. */
   private final MetadataChecker metaChecker;
 
   MisroutedReader(
@@ -40,6 +41,7 @@ final class MisroutedReader extends SequentialClient {
     scheduleNext();
   }
 
+  /** Sends one query. The coverage mark records that the simulation has exercised a rejection. */
   private void read(int group) {
     List<Integer> hosts = List.copyOf(world.hostsOf(group));
     if (hosts.isEmpty()) {

@@ -20,6 +20,7 @@ final class MixedTransactions {
   private static final int MAX_OPS = 5;
   private static final int MAX_TTL_MILLIS = 100;
 
+  /** The workload's settings, which include the number of keys that the other clients write. */
   private final WorkloadPlan plan;
 
   MixedTransactions(WorkloadPlan plan) {
@@ -39,6 +40,9 @@ final class MixedTransactions {
     return KEYS.get(random.nextInt(KEYS.size()));
   }
 
+  /**
+   * Returns a random operation. A check only tests a condition, and a touch only changes the TTL.
+   */
   private Command operation(SplittableRandom random) {
     String key = randomExpiringKey(random);
     int ttlMillis = 1 + random.nextInt(MAX_TTL_MILLIS);

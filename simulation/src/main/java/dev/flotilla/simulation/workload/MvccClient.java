@@ -22,7 +22,7 @@ import java.util.function.BiConsumer;
  * A simulated client of one etcd-compatible MVCC group, with one operation at a time. Command
  * results are checked elsewhere, when they are applied. This class checks range reads against a
  * reference model of the store, and that no reply is older than what was acknowledged before its
- * request.
+ * request. The inherited {@code marks} count the noteworthy situations that a run reaches.
  */
 final class MvccClient extends SequentialClient {
   private static final int TIMEOUT_MILLIS = 700;

@@ -65,6 +65,10 @@ public final class MvccWorkload extends Workload {
     }
   }
 
+  /**
+   * Expects a watcher to receive exactly the model's events, and to find only those revisions
+   * compacted that the model has compacted.
+   */
   private static GroupWatcher.Expectation expectation(
       MvccModel model, ByteString key, ByteString rangeEnd) {
     return new GroupWatcher.Expectation(

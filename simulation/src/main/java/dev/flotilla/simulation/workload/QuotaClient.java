@@ -58,7 +58,9 @@ final class QuotaClient extends SequentialClient {
 
   private static final int CACHE_KEYS = 100;
 
+  /** Supplies the cluster state that the metadata group has committed. */
   private final MetadataChecker metaChecker;
+
   private final Consumer<Quota> setQuota;
 
   /**
@@ -141,6 +143,7 @@ final class QuotaClient extends SequentialClient {
   private void recordOutcome(ByteString key, KvAnswer response) {
     if (response instanceof KvAnswer.Failed failed
         && failed.code() == KvAnswer.FailureCode.QUOTA_EXCEEDED) {
+      // Record that the simulation has reached this situation.
       marks.hit(CoverageMark.WRITE_BEYOND_QUOTA);
       if (!key.toStringUtf8().startsWith(TENANT_PREFIX)) {
         throw new Violation("a quota refuses only its own keys", key.toStringUtf8());

@@ -11,7 +11,10 @@ import java.util.function.Consumer;
  * began. The linearizability check would find the same error, but only at the end of the run.
  */
 final class ReadFreshnessCheck {
-  /** The newest revision and term known when an operation began. */
+  /**
+   * The newest revision and term known when an operation began. The term is not checked, and only
+   * lets the caller count the reads that follow a change of leader.
+   */
   record Watermark(long revision, long term) {}
 
   private final Consumer<Violation> report;

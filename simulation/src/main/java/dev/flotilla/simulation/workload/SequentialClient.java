@@ -16,7 +16,13 @@ abstract class SequentialClient {
 
   final WorkloadPlan plan;
   final SplittableRandom random;
+
+  /**
+   * Whether an operation is in flight. Subclasses set this flag so that the workload can tell when
+   * all clients are idle.
+   */
   boolean busy;
+
   private int remainingOperations;
 
   SequentialClient(World world, WorkloadPlan plan, SplittableRandom random) {

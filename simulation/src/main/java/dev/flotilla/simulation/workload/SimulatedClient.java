@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated client of the hash-sharded key-value store, which records its operations for a
+ * A simulated client that reads and writes single keys, and records its operations for a
  * linearizability check. A balancer's router (which sends each request to its group's leader)
  * normally assigns the sequence numbers that deduplicate writes. Some clients assign their own, and
  * retry after an unknown outcome with the same number through the next balancer. Coverage marks

@@ -61,6 +61,8 @@ final class TokenMoves {
   /**
    * Checks that no transaction reported as rejected has taken effect. Token moves are good at
    * exposing that error: they have no conditions, so a delayed commit request could still succeed.
+   *
+   * @param history the writes that the groups have actually applied
    */
   void checkRefused(KeyHistory history) {
     for (String key : keys) {

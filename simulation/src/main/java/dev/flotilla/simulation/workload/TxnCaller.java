@@ -30,7 +30,9 @@ final class TxnCaller {
   private static final List<Integer> TIMEOUT_MILLIS =
       List.of(30, 30, 60, 60, 60, 60, 120, 120, 120, 120, 250, 250, 250, 500, 1_000, 5_000);
 
+  /** How long after a request's timeout the client stops waiting for the balancer's response. */
   private static final int GRACE_MILLIS = 300;
+
   private static final int MAX_ATTEMPTS = 3;
   private static final int DUPLICATE_ONE_IN = 4;
   private static final int RESEND_ONE_IN = 8;

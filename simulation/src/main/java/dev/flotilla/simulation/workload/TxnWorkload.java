@@ -17,7 +17,8 @@ import java.util.stream.Stream;
 /**
  * The simulated clients that send transactions. Each run uses a different random mix of list
  * appends, bank transfers, moves of a token between two keys, and random operations. Auxiliary
- * clients send late two-phase commit requests and non-transactional reads.
+ * clients send Commit and Abort requests for transactions that have already ended ({@link
+ * LateStepClient}), and non-transactional reads ({@link PlainReader}).
  */
 public final class TxnWorkload {
   private static final int EXTRA_CLIENTS = 3;
@@ -47,6 +48,7 @@ public final class TxnWorkload {
     lists = new ListAppends(world, 2 + plan.keys() / 8);
     bank = new BankTransfers(world, 2 + plan.keys() / 4);
     token = new TokenMoves(world);
+    // The arbitrary id selects an independent random generator.
     SplittableRandom random = world.randomStream(24_001, 0);
     for (BiConsumer<TxnCaller, Runnable> kind :
         List.<BiConsumer<TxnCaller, Runnable>>of(

@@ -60,6 +60,7 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
    * grows quickly. The writes are not part of the checked history.
    */
   public final void burst(Balancer balancer) {
+    // The arbitrary id keeps these generators independent of the simulation's others.
     SplittableRandom random = world.randomStream(8_000, ++bursts);
     int writes = 1 + random.nextInt(MAX_BURST_WRITES);
     long everyMillis = 5L + random.nextInt(30);

@@ -19,8 +19,9 @@ import java.util.function.BiConsumer;
 
 /**
  * A simulated client that writes 1, 2, 3 and so on, each after the previous write is acknowledged.
- * The keys are spread over the groups of the sharded store and an etcd-compatible keyspace (an MVCC
- * group). Any consistent backup of the cluster must therefore contain a prefix of the writes.
+ * Any consistent backup of the cluster must therefore contain a prefix of the writes. Most keys go
+ * to the sharded store, which spreads them over groups by slot. The rest go to an etcd-compatible
+ * keyspace, which is a single MVCC group.
  */
 public final class WriteChain {
   private static final int MAX_WRITES = 2_000;
@@ -65,6 +66,7 @@ public final class WriteChain {
 
   public WriteChain(World world) {
     this.world = world;
+    // The arbitrary id keeps this generator independent of the simulation's others.
     this.random = world.randomStream(22_000, 0);
     this.keyspace = new GroupRequests(world, Topology.KEYSPACE, random.split());
   }

@@ -11,7 +11,8 @@ import java.util.function.Consumer;
 /**
  * A simulated balancer, which runs the production router (the component that sends each request to
  * its group's leader) over simulated connections. The balancer's process can be killed and
- * restarted.
+ * restarted. The {@link World} is the run's environment, and counts the situations that the run
+ * reaches as coverage marks.
  */
 public final class Balancer {
   private static final long MEMBER_POLL_NANOS = 500_000_000L;

@@ -85,8 +85,8 @@ final class BalancerLink implements NodeChannel {
   }
 
   /**
-   * Sends a request through the fault-injection filter. Ordinary replies are sometimes delayed,
-   * because roll-call replies can overtake them in production.
+   * Sends a request through the fault-injection filter. Replies to requests other than roll calls
+   * are sometimes delayed, because roll-call replies can overtake them in production.
    */
   private void sendThroughFilter(Request.Builder request, Consumer<Reply> onReply) {
     Consumer<Reply> replyHandler = isRollCall(request) ? onReply : process.maybeDelayed(onReply);
@@ -149,8 +149,8 @@ final class BalancerLink implements NodeChannel {
     RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);
     Request request = batch.getRequests(0);
     ReplyChannel channel = new ReplyChannel(host, connectionId, request);
-    // The sender may be a node's router. A node calls the metadata group as an ordinary client, and
-    // the other groups with privileged internal requests (submitOwn).
+    // The sender may be a node's router. A node calls the metadata group with a client's
+    // privileges, and the other groups with privileged internal requests (submitOwn).
     if (Topology.isNode(senderId) && request.getGroup() != Topology.METADATA_GROUP) {
       host.runtime().submitOwn(channel, batch);
     } else {
@@ -209,7 +209,10 @@ final class BalancerLink implements NodeChannel {
   /** Carries replies from one process of the node back over one connection. */
   private final class ReplyChannel implements ClientChannel {
     private final Host host;
+
+    /** Identifies the node's process, by how many times the host had started one. */
     private final int startCount;
+
     private final int connectionId;
     private final int group;
 

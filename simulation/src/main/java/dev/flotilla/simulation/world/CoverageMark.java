@@ -77,6 +77,7 @@ public enum CoverageMark {
   BALANCER_RESTARTED,
   ANSWERED_FROM_SESSION,
   SESSION_EXPIRED,
+  /** A different command with an already used sequence number was rejected. */
   REUSED_NUMBER_REFUSED,
   CLIENT_RETRY_APPLIED,
   COMPARE_SUCCEEDED,
@@ -90,7 +91,10 @@ public enum CoverageMark {
   READ_ABSENT,
   READ_AFTER_CHANGE_OF_LEADER,
   LEASE_READ_ANSWERED,
-  /** A watcher's long poll of the sharded store returned. */
+  /**
+   * A watcher's long poll of the sharded store (the keys that are spread over groups by slot,
+   * unlike the MVCC store's) returned.
+   */
   CHANGES_AWAITED,
   /** A watcher requested changes that the replica no longer had. */
   CHANGES_FORGOTTEN,
@@ -281,6 +285,7 @@ public enum CoverageMark {
   REDIS_POP_WAITED,
   REDIS_MESSAGE_HEARD,
   REDIS_COPY_INVALIDATED,
+  /** A client was told to drop its whole cache. */
   REDIS_COPIES_FORGOTTEN,
   PARTS_IN_MOVED_SLOT,
   PARTS_RESTORED,
@@ -310,7 +315,9 @@ public enum CoverageMark {
    */
   ABORT_MET_LEASE,
   LEASE_RAN_OUT,
+  /** A delayed request recreated a header whose intents had already been applied. */
   LATE_STEP_CREATED_HEADER,
+  /** A Resolve that would have rolled back a committed transaction had no effect. */
   STALE_ROLLBACK_IGNORED,
   INTENTS_MOVED,
   DIED_AT_LEASE,
@@ -325,6 +332,7 @@ public enum CoverageMark {
   /** A key that was selected for eviction was not deleted. */
   VICTIM_SPARED,
   WRITE_BEYOND_QUOTA,
+  /** A replica installed a Raft snapshot that contained a quota. */
   QUOTA_IN_SNAPSHOT,
   QUOTA_RESTORED,
 
@@ -352,6 +360,7 @@ public enum CoverageMark {
   /** A write ran speculatively on an unconfirmed cached record. */
   GUESS_TAKEN,
   STALE_READ_ANSWERED,
+  /** A connection that allows stale reads got an outdated value. */
   STALE_SESSION_READ_OLD_VALUE,
   /** A connection that allows stale reads incremented a counter with WATCH and MULTI. */
   STALE_SESSION_RAISED_BY_WATCH,

@@ -19,9 +19,15 @@ final class DelayedRollCalls {
 
   DelayedRollCalls(World world, int node) {
     this.world = world;
+    // The arbitrary id keeps these random numbers independent of the simulation's others.
     this.random = world.randomStream(26_000 + node, 0);
   }
 
+  /**
+   * Delivers a roll call, either immediately or after a delay.
+   *
+   * @param arrival passes the roll call to the node
+   */
   void deliver(Runnable arrival) {
     if (!world.hasReadCaches() || random.nextInt(3) > 0) {
       arrival.run();

@@ -5,7 +5,7 @@ import dev.flotilla.raft.env.Clock;
 /**
  * The clocks of one simulated machine. The monotonic clock drifts at a fixed rate, and faults can
  * make the wall clock jump. A slow disk operation advances both clocks within the simulation event
- * that waits for it.
+ * that waits for it. The timeline is the simulation's true, virtual time.
  */
 public final class HostClock implements Clock {
   private static final long PER_MILLION = 1_000_000L;

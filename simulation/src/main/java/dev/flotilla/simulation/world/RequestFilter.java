@@ -15,6 +15,7 @@ public interface RequestFilter {
   /**
    * Intercepts one request.
    *
+   * @param from the simulated balancer or node that sends the request
    * @param request the request, which must not be modified
    * @param send forwards the request to the node, and passes the reply to the given consumer
    */

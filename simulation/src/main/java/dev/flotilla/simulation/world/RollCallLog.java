@@ -67,6 +67,10 @@ public final class RollCallLog {
     };
   }
 
+  /**
+   * Counts the noteworthy situations in a reply as coverage marks, which show what the simulation
+   * has reached.
+   */
   private void recordCoverage(int node, int group, ByteString request, Reply reply) {
     Leadership known = leaderships.getOrDefault(group, Leadership.getDefaultInstance());
     if (!reply.hasLeadership()) {

@@ -134,7 +134,10 @@ public final class RouterProcess implements Executor {
   }
 
   private final World world;
+
+  /** The id of this process's node or balancer on the simulated network. */
   private final int endpoint;
+
   private final Links links = new Links();
   private final RouterEnvironment environment;
   private final Router router;
@@ -155,6 +158,7 @@ public final class RouterProcess implements Executor {
     this.random = random;
     this.rollCallLog = new RollCallLog(world.coverage());
     this.environment = new RouterEnvironment(ticker, this::after, random);
+    // The Coordinator runs the router's two-phase commits.
     this.router =
         new Router(
             layout,
@@ -219,8 +223,9 @@ public final class RouterProcess implements Executor {
   }
 
   /**
-   * Wraps a reply callback with an occasional delay. In production, other replies are handled on a
-   * different thread than roll-call replies, and may be overtaken by them.
+   * Wraps a reply callback with an occasional delay. In production, replies to commands and
+   * uncached reads are handled on a different thread than roll-call replies, and may be overtaken
+   * by them.
    */
   Consumer<Reply> maybeDelayed(Consumer<Reply> onReply) {
     if (!world.hasReadCaches() || cache == null || random.nextInt(5) > 0) {

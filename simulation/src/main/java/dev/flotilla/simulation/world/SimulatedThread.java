@@ -13,7 +13,10 @@ final class SimulatedThread {
 
   private final Host host;
   private final String name;
+
+  /** The id of the deterministic random sequence that supplies this thread's wake-up delays. */
   private final long randomStream;
+
   private final LongSupplier pass;
   private long scheduledNanos = Long.MAX_VALUE;
   private long busyUntilNanos;

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The simulated Raft transport of one node process. Messages are serialized, so that nodes share no
- * objects.
+ * objects. The {@link World} is the run's environment, whose observer checks invariants on the
+ * messages.
  */
 final class SimulatedTransport implements Transport {
   private final World world;

@@ -43,7 +43,10 @@ public final class World {
   private final Timeline timeline = new Timeline();
   private final Trace trace = new Trace(timeline);
   private final DeterministicRandom random;
+
+  /** The cluster's topology and its nodes' configuration. */
   private final ClusterPlan plan;
+
   private final SimulatedNetwork network;
   private final SortedMap<Integer, Host> hosts = new TreeMap<>();
   private final SortedMap<Integer, SortedSet<Integer>> nodesByGroup = new TreeMap<>();
@@ -62,7 +65,10 @@ public final class World {
 
   private Consumer<Host> onStart = _ -> {};
   private RequestFilter requestFilter = RequestFilter.NONE;
+
+  /** Checks invariants on the run's events. */
   private final RunObserver observer;
+
   private final CoverageMarks coverage = new CoverageMarks();
   private final boolean overlapsRollCalls;
   private boolean hasReadCaches;

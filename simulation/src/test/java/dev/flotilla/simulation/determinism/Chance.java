@@ -22,10 +22,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Finds what makes two runs of the same code differ: clocks, threads, chance without a seed, files,
- * and orders that come from an object's address or from a salt of the virtual machine. It looks at
- * what a class refers to, method handles included, so that no call is missed; reflection it cannot
- * see.
+ * Finds sources of nondeterminism in a class file: clocks, threads, unseeded randomness, I/O, and
+ * iteration orders that depend on identity hash codes or a per-JVM salt. Scanning the constant pool
+ * finds every call, including method handles, except for reflective calls.
  */
 final class Chance {
   private static final List<Pattern> TYPES =
@@ -43,7 +42,7 @@ final class Chance {
           Pattern.compile("java/net/\\w*Socket\\w*|java/net/http/.*|java/net/InetAddress"),
           Pattern.compile("java/lang/ref/(Cleaner|WeakReference|SoftReference|PhantomReference)"));
 
-  /** Owner and name, and where it matters the descriptor. */
+  /** The forbidden methods, by owner, name and, where it matters, descriptor. */
   private static final List<Pattern> MEMBERS =
       List.of(
           Pattern.compile("java/lang/System\\.(nanoTime|currentTimeMillis|identityHashCode)\\(.*"),
@@ -59,13 +58,13 @@ final class Chance {
           Pattern.compile("java/lang/Object\\.(hashCode|wait|notify|notifyAll)\\(.*"),
           Pattern.compile(".*\\.(parallelStream|parallel)\\(.*"),
           Pattern.compile("io/github/resilience4j/.*[rR]andom.*"),
-          // Sets and maps whose order is salted, unless they are too small to have one.
+          // Immutable sets and maps with two or more elements have a salted iteration order.
           Pattern.compile("java/util/Set\\.of\\((\\[|Ljava/lang/Object;Ljava/lang/Object;).*"),
           Pattern.compile("java/util/Map\\.(ofEntries\\(.*|of\\((Ljava/lang/Object;){4}.*)"),
           Pattern.compile("java/util/(Set|Map)\\.copyOf\\(.*"),
           Pattern.compile("java/util/stream/Collectors\\.toUnmodifiable(Set|Map)\\(.*"));
 
-  /** What makes a table whose order is that of its keys' hashes. */
+  /** Matches calls that create a collection whose iteration order depends on hash codes. */
   private static final Pattern HASH_TABLE =
       Pattern.compile(
           "java/util/Hash(Map|Set)\\.(<init>|newHash\\w+)\\(.*"
@@ -97,13 +96,13 @@ final class Chance {
   private final Map<String, ClassModel> known;
 
   /**
-   * @param known every class of ours, so that the hash of a record can be judged by its parts
+   * @param known all classes of the project, used to check the hash codes of a record's components
    */
   Chance(Map<String, ClassModel> known) {
     this.known = known;
   }
 
-  /** What a class refers to and must not, in words, ascending. */
+  /** Returns sorted descriptions of the class's forbidden references. */
   Set<String> in(ClassModel model) {
     Set<String> found = new TreeSet<>();
     boolean hashTable = false;
@@ -146,7 +145,10 @@ final class Chance {
         + member.type().stringValue();
   }
 
-  /** Whether a type of ours, or an array, takes its hash from where an object lies. */
+  /**
+   * Returns whether the type is an array or a project class whose hash code depends on object
+   * identity.
+   */
   private boolean identity(String type) {
     return type.startsWith("[")
         || (known.containsKey(type.substring(1, type.length() - 1)) && !stable(type));

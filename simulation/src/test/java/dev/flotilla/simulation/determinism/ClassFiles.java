@@ -14,13 +14,13 @@ import java.util.jar.JarEntry;
 import java.util.jar.JarFile;
 import java.util.stream.Stream;
 
-/** Reads the class files that were built together, from a folder or a jar, by internal name. */
+/** Reads the class files of a directory or jar into a map keyed by internal name. */
 final class ClassFiles {
   private static final String SUFFIX = ".class";
 
   private ClassFiles() {}
 
-  /** Everything that lies where this class was loaded from. */
+  /** Returns all classes in the directory or jar that the given class was loaded from. */
   static SortedMap<String, ClassModel> besides(Class<?> anchor) throws IOException {
     Path origin = origin(anchor);
     SortedMap<String, ClassModel> found = new TreeMap<>();

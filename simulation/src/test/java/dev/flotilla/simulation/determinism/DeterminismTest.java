@@ -33,11 +33,11 @@ import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
 /**
- * What runs inside the simulator gets its time, chance, files and threads from the simulator alone,
- * and walks nothing in an order that another virtual machine would choose otherwise.
+ * Checks that simulated code gets time, randomness, files and threads only from the simulator, and
+ * never relies on an iteration order that differs between JVMs.
  */
 final class DeterminismTest {
-  /** Packages, by internal name, whose classes run inside. */
+  /** The internal names of the packages whose classes run in the simulator. */
   private static final List<String> INSIDE =
       List.of(
           "dev/flotilla/raft/",
@@ -57,10 +57,10 @@ final class DeterminismTest {
           "dev/flotilla/simulation/",
           "dev/flotilla/history/");
 
-  /** The simulator has a network of its own. */
+  /** A package that is exempt because the simulator replaces the network. */
   private static final String REAL_NETWORK = "dev/flotilla/raft/transport/";
 
-  /** What of these packages stays outside, and why. */
+  /** Classes of these packages that never run in the simulator, each with the reason. */
   private static final Map<String, String> OUTSIDE = new LinkedHashMap<>();
 
   static {
@@ -99,7 +99,7 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/simulation/SimulateCommand", "tells people how fast it goes");
   }
 
-  /** Class, what it does all the same, and why that is harmless. */
+  /** Accepted findings (a class and its violation), each with the reason why it is harmless. */
   private static final Map<String, String> HARMLESS = new LinkedHashMap<>();
 
   static {

@@ -1,4 +1,7 @@
-/** Holds the classes that run inside the simulator to what keeps a run the same, run after run. */
+/**
+ * Checks that the classes that run inside the simulator follow the rules for deterministic
+ * execution.
+ */
 @NullMarked
 package dev.flotilla.simulation.determinism;
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** What callers are told. */
+/** Mutants that report wrong outcomes to callers. */
 final class AnswerMutants {
   private AnswerMutants() {}
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Cuts, the archive, restore and recovery. */
+/** Mutants of consistent cuts, the archive, restore and recovery. */
 final class BackupMutants {
   private static final int SEEDS = 10;
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Writes that share a command and a session. */
+/** Mutants of batched writes, which share one command and one retry session. */
 final class BatchMutants {
   private BatchMutants() {}
 

@@ -3,7 +3,10 @@ package dev.flotilla.simulation.mutants;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Roll calls, the journal, caches, guesses, and reads that may be a moment old. */
+/**
+ * Mutants of roll calls, the invalidation log, read caches, speculative reads and bounded-staleness
+ * reads.
+ */
 final class CacheMutants {
   private static final String PUBLISH = "rollCalls.publish();";
   private static final String END_OF_PASS = "applyQueue.submitReads(term);";

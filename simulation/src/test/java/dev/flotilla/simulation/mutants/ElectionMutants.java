@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Elections, votes and terms. */
+/** Mutants that break Raft's rules for elections, votes and terms. */
 final class ElectionMutants {
   private ElectionMutants() {}
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Hash fields that expire. */
+/** Mutants of hash field expiry. */
 final class FieldExpiryMutants {
   private FieldExpiryMutants() {}
 

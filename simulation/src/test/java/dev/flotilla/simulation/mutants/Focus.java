@@ -12,15 +12,15 @@ import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 
 /**
- * Where to look for a mutant. The swarm finds most of them; what needs a rare coincidence is looked
- * for in small clusters that get the relevant faults much more often. Whatever a focus does, the
- * swarm may do too, only more seldom.
+ * The family of scenarios in which to search for a mutant. Swarm testing (random mixes of all
+ * faults) detects most mutants. Those that need a rare coincidence use small clusters that get the
+ * relevant faults much more often. The swarm can produce the same situations, only more rarely.
  */
 enum Focus {
-  /** Everything, as drawn. */
+  /** Unbiased random scenarios. */
   SWARM(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.SWARM))),
 
-  /** Leaders come and go, messages are repeated. */
+  /** Frequent leader changes and duplicated messages. */
   ELECTIONS(sketch ->
       sketch
           .nodes(3, 5)
@@ -31,7 +31,7 @@ enum Focus {
           .fault(Kind.TRANSFER, 700, 300, 600)
           .fault(Kind.ONE_WAY, 2_500, 300, 1_500)),
 
-  /** Reads by lease, from leaders that sleep, are cut off, or transfer leadership. */
+  /** Lease reads from leaders that are paused, partitioned, or transferring leadership. */
   LEASES(sketch ->
       sketch
           .leases(true)
@@ -44,7 +44,7 @@ enum Focus {
           .fault(Kind.WALL_JUMP, 1_000, 0, 0)
           .fault(Kind.CONNECTION_BREAK, 300, 0, 0)),
 
-  /** Reads by rounds, from leaders that sleep or are cut off from their group. */
+  /** ReadIndex reads from leaders that are paused or partitioned from their group. */
   READS(sketch ->
       sketch
           .leases(false)
@@ -56,7 +56,7 @@ enum Focus {
           .fault(Kind.TRANSFER, 1_500, 500, 1_000)
           .fault(Kind.KILL, 2_500, 50, 600)),
 
-  /** Leaders are cut off with entries of their own, and connections break. */
+  /** Leaders with uncommitted entries are partitioned, and connections break. */
   TAILS(sketch ->
       sketch
           .nodes(3, 5)
@@ -71,7 +71,7 @@ enum Focus {
           .fault(Kind.CONNECTION_BREAK, 250, 0, 0)
           .fault(Kind.KILL, 1_500, 20, 300)),
 
-  /** The power goes, often in the middle of something. */
+  /** Power losses, often in the middle of an operation. */
   CRASHES(sketch ->
       sketch
           .work(6, 4, 10, 10, 0)
@@ -81,7 +81,7 @@ enum Focus {
           .fault(Kind.POWER_LOSS_OF_ALL, 2_500, 50, 400)
           .fault(Kind.ISOLATE, 2_500, 300, 1_500)),
 
-  /** Followers miss what is compacted away meanwhile. */
+  /** Followers fall behind log compaction and need snapshots. */
   SNAPSHOTS(sketch ->
       sketch
           .work(6, 30, 10, 10, 0)
@@ -97,7 +97,7 @@ enum Focus {
           .fault(Kind.POWER_CUT_INSIDE, 1_500, 0, 0)
           .fault(Kind.CONNECTION_BREAK, 1_500, 0, 0)),
 
-  /** Snapshots travel slowly, in small parts, and the power goes where they arrive. */
+  /** Snapshots are sent slowly in small chunks, and their receivers lose power. */
   TRANSFERS(sketch ->
       sketch
           .work(3, 60, 50, 10, 0)
@@ -125,7 +125,7 @@ enum Focus {
           .fault(Kind.ISOLATE, 900, 100, 900)
           .fault(Kind.KILL, 900, 20, 300)),
 
-  /** Clients and balancers are left in doubt, and ask again. */
+  /** Clients and balancers get unknown outcomes and retry. */
   RETRIES(sketch ->
       sketch
           .balancers(2)
@@ -138,7 +138,7 @@ enum Focus {
           .fault(Kind.CONNECTION_BREAK, 1_000, 0, 0)
           .fault(Kind.TRANSFER, 1_500, 500, 1_000)),
 
-  /** Ordered stores, with retries, snapshots and changes of leaders. */
+  /** MVCC stores, with retries, snapshots and leader changes. */
   MVCC(sketch ->
       sketch
           .store(Scenario.Store.MVCC)
@@ -150,7 +150,9 @@ enum Focus {
           .fault(Kind.ISOLATE, 1_500, 200, 1_500)
           .fault(Kind.TRANSFER, 1_500, 500, 1_000)),
 
-  /** Balancers are left alone with a deposed leader for longer than a request may take. */
+  /**
+   * Balancers are partitioned together with a deposed leader for longer than the request timeout.
+   */
   ANSWERS(sketch ->
       sketch
           .balancers(2)
@@ -159,7 +161,7 @@ enum Focus {
           .fault(Kind.PARTITION, 1_500, 2_500, 4_000)
           .fault(Kind.TRANSFER, 2_000, 300, 600)),
 
-  /** Balancers come with a wrong ring. */
+  /** Balancers restart with a wrong hash ring. */
   RINGS(sketch ->
       sketch
           .groups(3)
@@ -167,7 +169,7 @@ enum Focus {
           .work(6, 6, 10, 50, 0)
           .fault(Kind.BALANCER_RESTART, 1_000, 300, 2_000)),
 
-  /** Members come and go while leaders do. */
+  /** Membership changes during leader changes. */
   MEMBERS(sketch ->
       sketch
           .spare(3)
@@ -180,7 +182,7 @@ enum Focus {
           .fault(Kind.KILL, 1_500, 20, 300)
           .fault(Kind.TRANSFER, 1_500, 300, 600)),
 
-  /** Leaders begin to change members when nobody hears them any more. */
+  /** Partitioned leaders start membership changes. */
   CUT_OFF(sketch ->
       sketch
           .nodes(3, 3)
@@ -202,31 +204,31 @@ enum Focus {
   /** Answers to clients are lost just before their slots move. */
   REROUTES(new Script(MoveScenarios::lostAnswers)),
 
-  /** The same, for writes in batches. */
+  /** Like {@link #REROUTES}, with batched writes. */
   BATCHES(new Script(seed -> MoveScenarios.lostAnswers(seed).with(Scenario.Feature.BATCHES))),
 
   /** Nodes join. */
   GROWTH(new Script(ScriptedRuns::growth)),
 
-  /** The only free node has no room. */
+  /** The only spare node has no capacity. */
   FULL_TARGET(new Script(ScriptedRuns::fullTarget)),
 
-  /** An operator works against the planner. */
+  /** An operator keeps undoing the planner's leader transfers. */
   LEADERS_MOVED_BACK(new Script(ScriptedRuns::leadersMovedBack)),
 
-  /** Nodes are away, and not dead. */
+  /** Nodes are temporarily down for restarts or maintenance. */
   MAINTENANCE(new Script(ScriptedRuns::maintenance)),
 
-  /** The driver hears too little. */
+  /** A node's status reports arrive late, and then the driver stalls. */
   LATE_REPORTS(new Script(ScriptedRuns::lateReports)),
 
   /** Half of the nodes are down. */
   MANY_DOWN(new Script(ScriptedRuns::manyDown)),
 
-  /** A group needs two changes, and a target is dead. */
+  /** A replica move is stuck on a dead target when its group needs a second change. */
   STUCK_MOVE(new Script(ScriptedRuns::stuckMove)),
 
-  /** All nodes are slow, and then two are sick. */
+  /** All disks are slow, and then two nodes become unhealthy. */
   SICKNESS(new Script(ScriptedRuns::sickness)),
 
   /** Slots should move while a node is down. */
@@ -246,43 +248,43 @@ enum Focus {
   /** New backups are damaged. */
   DAMAGED_BACKUPS(new Script(ScriptedRuns::damagedBackups)),
 
-  /** One of the clocks that pruning asks is a month ahead. */
+  /** One of the clocks that backup pruning relies on is a month ahead. */
   WRONG_CLOCKS(new Script(ScriptedRuns::wrongClocks)),
 
-  /** Cuts meet leaders that have no majority. */
+  /** Cuts are taken while leaders have lost their majority. */
   DESERTED_LEADERS(new Script(ScriptedRuns::desertedLeaders)),
 
   /** Transactions follow each other without a pause. */
   BUSY_TRANSACTIONS(new Script(ContendedRuns::busy)),
 
-  /** The steps of transactions come late and twice. */
+  /** Transaction messages are delayed and duplicated. */
   LATE_TRANSACTIONS(new Script(ContendedRuns::lateSteps)),
 
   /** Slots move with the locks, decisions and fences of dead coordinators. */
   MOVING_TRANSACTIONS(new Script(ContendedRuns::moves)),
 
-  /** A resolver cannot reach the locks of a decision. */
+  /** The lock resolver cannot reach a participant of a decided transaction. */
   ABSENT_PARTICIPANT(new Script(ContendedRuns::absentParticipant)),
 
-  /** Cuts meet transactions. */
+  /** Cuts are taken during transactions. */
   CUT_TRANSACTIONS(new Script(ContendedRuns::cuts)),
 
   /** Redis's clients compete for few keys through two balancers. */
   BUSY_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.busy(seed)))),
 
-  /** Redis's commits lose their answers. */
+  /** The responses to commits of Redis commands are lost. */
   LATE_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.lateSteps(seed)))),
 
-  /** Slots move with the parts of collections. */
+  /** Slots move with the parts (B+tree pages) of Redis collections. */
   MOVING_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.moves(seed)))),
 
-  /** Cuts meet Redis's commits. */
+  /** Cuts are taken while Redis commands commit. */
   CUT_REDIS(new Script(seed -> ContendedRuns.ofRedis(ContendedRuns.cuts(seed)))),
 
   /** Many Redis clients with disjoint keys share transactions, and a node restarts. */
   SHARED_COMMITS(new Script(ContendedRuns::sharedCommits)),
 
-  /** Hash fields expire by clocks that differ. */
+  /** Hash fields expire under clock skew. */
   EXPIRING_FIELDS(new Script(seed -> ContendedRuns.ofExpiringFields(ContendedRuns.busy(seed)))),
   /** Large transactions compete with ordinary ones. */
   BUSY_LARGE(new Script(LargeRuns::busy)),
@@ -293,25 +295,25 @@ enum Focus {
   /** The steps of large transactions come late, and their leases run out. */
   LATE_LARGE(new Script(LargeRuns::lateSteps)),
 
-  /** Keys fall due under intents. */
+  /** Keys expire while they have write intents. */
   QUIET_LARGE(new Script(LargeRuns::quiet)),
 
   /** Slots move with their intents. */
   MOVING_LARGE(new Script(LargeRuns::moves)),
 
-  /** Cuts meet the intents of dead balancers. */
+  /** Cuts contain write intents left by dead balancers. */
   CUT_LARGE(new Script(LargeRuns::cuts)),
 
-  /** The key counters meet all faults, and upgrades. */
+  /** Key counters under all faults and upgrades. */
   KEY_COUNTS(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.REDIS))),
 
-  /** DBSIZE and FLUSHDB meet moves and locks. */
+  /** DBSIZE and FLUSHDB run while slots move and keys are locked. */
   MOVING_KEY_COUNTS(
       new Script(seed ->
           ContendedRuns.ofRedis(ContendedRuns.movesOfLocks(seed))
               .with(Scenario.Feature.REDIS_KEY_COUNTS))),
 
-  /** Quotas meet all faults of a cluster whose slots move. */
+  /** Quotas under all faults, in a cluster whose slots move. */
   QUOTAS(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.QUOTAS))),
 
   /** Backups of a cluster with quotas are restored. */
@@ -322,10 +324,10 @@ enum Focus {
       new Script(seed ->
           ContendedRuns.ofRedis(ContendedRuns.busy(seed)).with(Scenario.Feature.UNCACHED_READS))),
 
-  /** Caches follow keys that keep changing. */
+  /** Cached keys change constantly. */
   BUSY_CACHES(new Script(CachedRuns::busy)),
 
-  /** A balancer falls behind the journal. */
+  /** A balancer falls behind the invalidation log. */
   LAGGING_CACHES(new Script(CachedRuns::lagging)),
 
   /** Cached keys expire in a quiet group. */
@@ -334,7 +336,7 @@ enum Focus {
   /** Roll calls reach leaders that were deposed. */
   DEPOSED_CACHES(new Script(CachedRuns::deposed)),
 
-  /** Roll calls meet lost disks and new voters. */
+  /** Roll calls run while disks are lost and voters change. */
   CACHED_MEMBERS(new Script(CachedRuns::members)),
 
   /** Transactions lock cached keys. */
@@ -343,10 +345,10 @@ enum Focus {
   /** Cached keys move. */
   CACHED_MOVES(new Script(CachedRuns::moves)),
 
-  /** A cache lives through restores. */
+  /** The cluster is restored while a balancer keeps its cache. */
   CACHED_RESTORES(new Script(CachedRuns::restores)),
 
-  /** Counters are read and raised at both of Redis's ports. */
+  /** Counters are read and incremented at both the regular and the stale-read Redis port. */
   CACHED_REDIS(new Script(CachedRuns::redis));
 
   /** Gives the scenario of each seed. */
@@ -362,7 +364,6 @@ enum Focus {
     this(new Script(seed -> changes.apply(new Sketch(seed)).scenario()));
   }
 
-  /** The scenario of a seed. */
   Scenario scenario(long seed) {
     return script.scenarios.apply(seed);
   }

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Commits that several batches share, and the locks and decisions that stay in memory. */
+/** Mutants of group commit, and of the locks and decisions that are kept in memory. */
 final class GroupCommitMutants {
   private GroupCommitMutants() {}
 
@@ -27,7 +27,8 @@ final class GroupCommitMutants {
                 "new KvAnswer.Committed(shared.group(), shared.term(), List.of())"),
         of("shared-unknown-repeated", Focus.SHARED_COMMITS, "batches in doubt count as refused")
             .edit("SharedCommit", "shared.outcome().isUnknown()", "false"),
-        // Also shows that the runs have enough writes in flight for a group commit to wait.
+        // This mutant also proves that the runs have enough writes in flight to make a group commit
+        // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")
             .edit(
                 "GroupCommit",

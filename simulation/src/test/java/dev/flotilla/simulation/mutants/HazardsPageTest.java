@@ -13,7 +13,7 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** Each row of docs/internals/hazards.md lists the mutants that stand for its hazard. */
+/** Each row of docs/internals/hazards.md lists the mutants that inject its hazard. */
 final class HazardsPageTest {
   private static final Path PAGE = Path.of("..", "docs/internals/hazards.md");
   private static final Pattern ROW = Pattern.compile("(?m)^\\| (H\\d+) \\|.*\\| ([^|]*)\\|$");

@@ -16,17 +16,21 @@ import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Lets the simulator look for a mutant, seed after seed, until it finds it or its budget is up. */
+/**
+ * Runs the simulator on a mutant with one seed after another, until the mutant is caught or its
+ * seed budget is exhausted.
+ */
 final class Hunt {
   static final String KNOWN_SEEDS = "mutant-seeds.properties";
 
   private static final int SEEDS_BETWEEN_STARTS = 100_000;
 
   /**
-   * How a mutant fared.
+   * The result for one mutant.
    *
-   * @param seedsToCatch for each start, how many seeds it took; 0 = not within the budget
-   * @param violation what gave it away first; null when nothing did
+   * @param seedsToCatch the number of seeds that each search needed, or 0 if it exhausted the
+   *     budget
+   * @param violation the first violation that exposed the mutant, or null if there was none
    */
   record Result(Mutant mutant, int[] seedsToCatch, @Nullable String violation, long millis) {
 
@@ -34,12 +38,14 @@ final class Hunt {
       return Arrays.stream(seedsToCatch).anyMatch(seeds -> seeds == 0);
     }
 
-    /** The rule whose violation gave it away first. */
+    /** Returns the name of the first violated rule. */
     String rule() {
       return violation == null ? "" : violation.substring(0, Math.max(0, violation.indexOf(':')));
     }
 
-    /** The median over all starts, one that was not caught counting as more than any. */
+    /**
+     * Returns the median number of seeds over all searches, counting a failed search as infinite.
+     */
     int medianSeeds() {
       int[] sorted =
           Arrays.stream(seedsToCatch)
@@ -50,7 +56,7 @@ final class Hunt {
     }
   }
 
-  /** A run that some mutant was looked for in. */
+  /** Identifies one simulation run. */
   record Run(Focus focus, long seed) implements Comparable<Run> {
     /** The control experiment: the violation in the unmutated code, if there is one. */
     Optional<String> control() {
@@ -81,7 +87,7 @@ final class Hunt {
     compiler = new MutantCompiler(repository(), classPath);
   }
 
-  /** The folder that holds all modules, from wherever the tests are run. */
+  /** Returns the repository root, searching upward from the working directory. */
   private static Path repository() throws IOException {
     Path at = Path.of("").toAbsolutePath();
     while (!Files.isDirectory(at.resolve("raft-node/src/main"))) {
@@ -123,9 +129,9 @@ final class Hunt {
   }
 
   /**
-   * Makes runs until the mutant is caught.
+   * Runs simulations until the mutant is caught or the budget is exhausted.
    *
-   * @param starts how many times to begin, each far from the others
+   * @param starts the number of independent searches, each in a separate range of seeds
    */
   Result hunt(Mutant mutant, int starts) throws IOException {
     long startedNanos = System.nanoTime();
@@ -151,8 +157,9 @@ final class Hunt {
   }
 
   /**
-   * The mutant's whole budget, counted from 1. Runs are deterministic, so the seed that caught it
-   * before comes first. Several starts measure how hard it is to find, and get no such help.
+   * Returns the seeds from 1 to the mutant's budget, in the order to try them. Runs are
+   * deterministic, so the seed known to catch the mutant comes first. That hint is not used with
+   * several searches, which measure how hard the mutant is to catch.
    */
   private int[] order(Mutant mutant, int starts) {
     int known = starts > 1 ? 1 : knownSeed(mutant);

@@ -3,7 +3,10 @@ package dev.flotilla.simulation.mutants;
 import dev.flotilla.simulation.RunResult;
 import dev.flotilla.simulation.Simulation;
 
-/** Loaded anew with each mutant, and with it the simulator it calls. */
+/**
+ * Runs the simulator inside a mutant's class loader. This class and the simulator are reloaded for
+ * each mutant.
+ */
 public final class InnerSeedRun implements SeedRun {
   public InnerSeedRun() {}
 

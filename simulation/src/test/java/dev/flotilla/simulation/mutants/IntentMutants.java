@@ -3,7 +3,10 @@ package dev.flotilla.simulation.mutants;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Each breaks one rule of large transactions, which {@code dev.flotilla.kv.intent} describes. */
+/**
+ * Mutants that each break one rule of large transactions, as described in {@code
+ * dev.flotilla.kv.intent}.
+ */
 final class IntentMutants {
   private static final int SEEDS = 12;
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** The key counters behind DBSIZE and INFO. */
+/** Mutants of the key counters behind DBSIZE and INFO. */
 final class KeyCountMutants {
   private KeyCountMutants() {}
 

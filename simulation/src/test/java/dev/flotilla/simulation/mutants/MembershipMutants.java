@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Who counts, and who is a member. */
+/** Mutants of quorum counting and membership changes. */
 final class MembershipMutants {
   private MembershipMutants() {}
 

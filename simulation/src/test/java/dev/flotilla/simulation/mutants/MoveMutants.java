@@ -3,7 +3,7 @@ package dev.flotilla.simulation.mutants;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Moves of slots, and the clients that follow them. */
+/** Mutants of slot migration, and of the clients that follow migrated slots. */
 final class MoveMutants {
   private static final int SEEDS = 30;
   private static final String IS_SESSION =

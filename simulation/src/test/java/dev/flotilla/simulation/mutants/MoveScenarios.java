@@ -25,11 +25,14 @@ final class MoveScenarios {
   private static final int CHAOS_MILLIS = 6_000;
   private static final int ADD_MILLIS = 1_500;
 
-  /** Slow enough for clients to write while a page is on its way. */
+  /** Links slow enough for clients to write while a page of a slot migration is in flight. */
   private static final LinkConditions LINKS =
       new LinkConditions(500_000, 3_000_000, 0, 0, 0, 0, 0, true);
 
-  /** A node that comes back gets no snapshot, and applies a whole move in one batch. */
+  /**
+   * Retains enough log that a restarted node needs no snapshot and applies a whole move in one
+   * batch.
+   */
   private static final NodeOptions.Limits LONG_LOGS =
       new NodeOptions.Limits(
           1 << 20, 256, 8 << 20, 4 << 10, 4 << 20, 10_000, 1 << 20, 8 << 20, 2_000, 0);
@@ -72,7 +75,7 @@ final class MoveScenarios {
     faults.add(new Fault(Kind.REMOVE_GROUP, 4_000, 0, 0, 0, 0));
     WorkloadPlan workload = new WorkloadPlan(8, 400, 16, 15, 20, 10, 30, 0, expiringPercent, 8);
     ClusterPlan drawn = Scenarios.generate(seed, Scenarios.Profile.ELASTIC).cluster();
-    // The new group goes to the empty nodes, so its time does not follow that of the first group.
+    // The new group is placed on the empty nodes, so its clock is independent of the first group's.
     TreeMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     List.of(1, Topology.METADATA_GROUP)
         .forEach(group -> groups.put(group, new TreeSet<>(List.of(1, 2, 3))));

@@ -4,22 +4,25 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A deliberate bug. A rule that the code keeps in two places is broken in both.
+ * A deliberate bug for mutation testing. If the code enforces a rule in two places, the mutant
+ * breaks both.
  *
- * @param name short, in kebab case
- * @param hazards numbers in {@code docs/internals/hazards.md}, a section of the thesis, or a rule
- *     of transactions
- * @param what the bug, in a few words
- * @param focus the kind of runs that must find it
- * @param seeds within how many of them
+ * @param name a short name in kebab case
+ * @param hazards hazard numbers in {@code docs/internals/hazards.md}, a section of the Raft thesis,
+ *     or a transaction rule
+ * @param what a short description of the bug
+ * @param focus the kind of scenario that must catch the bug
+ * @param seeds the number of seeds within which the bug must be caught
  */
 record Mutant(String name, String hazards, String what, Focus focus, int seeds, List<Edit> edits) {
 
   private static final int USUAL_SEEDS = 200;
 
   /**
-   * @param type simple name of the type whose source is changed
-   * @param original stands in it exactly once, however lines are broken
+   * A text replacement in a source file.
+   *
+   * @param type the simple name of the type whose source is changed
+   * @param original the text to replace, which must occur exactly once, ignoring line breaks
    */
   record Edit(String type, String original, String replacement) {}
 

@@ -38,7 +38,7 @@ final class MutantCompiler {
   private final List<Path> classPath;
   private final JavaCompiler compiler = ToolProvider.getSystemJavaCompiler();
 
-  /** By file name: no two types of these modules share a name. */
+  /** The source files by file name. No two types in these modules share a name. */
   private final Map<String, Path> sourceFiles = new TreeMap<>();
 
   private @Nullable StandardJavaFileManager files;
@@ -90,14 +90,15 @@ final class MutantCompiler {
     return files;
   }
 
-  /** A type's source file, wherever it has moved to. */
+  /** Returns a type's source file, in whichever package it is. */
   private Path fileOf(String type) {
     return Optional.ofNullable(sourceFiles.get(type + ".java"))
         .orElseThrow(() -> new AssertionError("no module under test has a type " + type));
   }
 
   /**
-   * Fails when the snippet is not there exactly once: the code has moved on, so must the mutant.
+   * Applies an edit. Fails unless its snippet occurs exactly once, so that a mutant is updated when
+   * the code changes.
    */
   private static String patched(Mutant mutant, Mutant.Edit edit, String source) {
     String anyBlanks =

@@ -24,17 +24,17 @@ import org.junit.jupiter.api.TestReporter;
 import org.slf4j.LoggerFactory;
 
 /**
- * The simulator finds every mutant within its budget of seeds, and finds nothing in the code as it
- * is, over the same seeds ({@link MutantControlTest} runs those that are known in advance). The
- * results are written to {@code target/mutants.md}.
+ * Checks that the simulator catches every mutant within its seed budget, and that the unmutated
+ * code passes with the same seeds ({@link MutantControlTest} covers the seeds known in advance).
+ * The results are written to {@code target/mutants.md}.
  *
- * <p>{@code -Dmutants.starts=11} looks for each from so many places, far from each other, so that
- * the median means something; {@code -Dmutants.only=name,name} looks for some only, and {@code
- * -Dmutants.share=3/10} for every tenth from the third on.
+ * <p>{@code -Dmutants.starts=11} runs 11 searches per mutant in separate seed ranges, for a
+ * meaningful median. {@code -Dmutants.only=name,name} selects mutants by name, and {@code
+ * -Dmutants.share=3/10} selects every tenth, starting with the third.
  *
- * <p>If a mutant survives, add a rule or runs that provoke it ({@code Focus}). Remove it only if it
- * behaves exactly like the original. {@code mutant-seeds.properties} has the seeds that catch them,
- * and this test prints its new lines.
+ * <p>If a mutant survives, add an invariant or scenarios that expose it ({@code Focus}). Remove it
+ * only if it behaves exactly like the original. {@code mutant-seeds.properties} lists the seed that
+ * catches each mutant, and this test prints the lines to update there.
  */
 final class MutantIT {
   private static final int PARALLEL = 2;
@@ -140,7 +140,10 @@ final class MutantIT {
     Files.writeString(target.resolve("mutants.md"), table);
   }
 
-  /** The median, and what it is the median of. */
+  /**
+   * Formats the number of seeds that each search needed, preceded by the median if there are
+   * several.
+   */
   private static String seeds(Hunt.Result result) {
     String each =
         Arrays.stream(result.seedsToCatch())

@@ -7,8 +7,8 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks among a mutant's classes first, and defines anew every package that can reach them. All
- * other classes are shared, so they are loaded and compiled only once.
+ * A class loader that prefers a mutant's classes and reloads every package that transitively
+ * depends on them. All other classes are shared, so they are loaded and compiled only once.
  */
 final class MutantLoader extends ClassLoader {
   static final String GENERATED = "dev.flotilla.proto.";
@@ -26,7 +26,7 @@ final class MutantLoader extends ClassLoader {
     this.packages = users.reaching(mutated.keySet());
   }
 
-  /** A simulator with the mutant in it. */
+  /** Returns a simulator that runs the mutated code. */
   SeedRun simulator() {
     try {
       Class<?> inner = loadClass(InnerSeedRun.class.getName());

@@ -5,7 +5,7 @@ import static org.junit.jupiter.api.Assertions.assertAll;
 import java.io.IOException;
 import org.junit.jupiter.api.Test;
 
-/** Tells in the fast build, and for all mutants at once, which ones the code has left behind. */
+/** Reports, in the fast build, all mutants whose patches no longer match the source code. */
 final class MutantSourcesTest {
   @Test
   void theCodeThatEachMutantChangesStillExists() throws IOException {

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Revisions, history, transactions and leases of the ordered store. */
+/** Mutants of the MVCC store's revisions, history, transactions and leases. */
 final class MvccMutants {
   private static final String CONTRACT = "ordered store";
 

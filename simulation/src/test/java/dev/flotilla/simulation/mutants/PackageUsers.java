@@ -24,7 +24,7 @@ final class PackageUsers {
   private static final Pattern PACKAGE_OF_CLASS =
       Pattern.compile("(dev/flotilla(?:/[a-z][a-z0-9]*)*)/[A-Z]");
 
-  /** By the package that they use. */
+  /** Maps each package to the packages that use it. */
   private final Map<String, Set<String>> users = new TreeMap<>();
 
   PackageUsers(List<Path> classPath) throws IOException {

@@ -3,7 +3,7 @@ package dev.flotilla.simulation.mutants;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** One for each brake of the planner and of health. */
+/** One mutant for each safety limit of the planner and of health monitoring. */
 final class PlannerMutants {
   private static final int SEEDS = 10;
 
@@ -38,7 +38,7 @@ final class PlannerMutants {
                 "shares change while a node is down",
                 Focus.UNEVEN_BYTES)
             .edit("DataSizeBalance", ".or(limits::checkCommitLatency)", "")
-            // A silent node also counts as one without disk space.
+            // An unresponsive node also counts as having no disk space.
             .edit(
                 "SafetyLimits",
                 "left < DISK_MARGIN_BYTES",

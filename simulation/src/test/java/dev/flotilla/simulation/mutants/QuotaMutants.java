@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** The counts of quotas, and what they evict. */
+/** Mutants of quota accounting and eviction. */
 final class QuotaMutants {
   private QuotaMutants() {}
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Reads: rounds, leases, applied state. */
+/** Mutants of ReadIndex and lease reads. */
 final class ReadMutants {
   private ReadMutants() {}
 

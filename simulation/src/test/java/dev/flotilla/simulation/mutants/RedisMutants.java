@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** The batches of the Redis port, and the parts of its collections. */
+/** Mutants of the Redis port's command batching and of the storage of collection pages (parts). */
 final class RedisMutants {
   private RedisMutants() {}
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Logs, acknowledgements and commits. */
+/** Mutants of log replication, acknowledgement and commitment. */
 final class ReplicationMutants {
   private ReplicationMutants() {}
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import org.jspecify.annotations.Nullable;
 
-/** A simulator, seen from the other side of a class loader. */
+/** The interface for calling a simulator that another class loader has loaded. */
 public interface SeedRun {
 
   /**
@@ -12,9 +12,9 @@ public interface SeedRun {
   record Outcome(@Nullable String violation, long traceHash) {}
 
   /**
-   * Makes the run of a seed.
+   * Runs the simulation with the given seed.
    *
-   * @param focus name of a {@link Focus}
+   * @param focus the name of a {@link Focus}
    */
   Outcome run(long seed, String focus);
 }

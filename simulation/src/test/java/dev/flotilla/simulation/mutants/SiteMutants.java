@@ -3,7 +3,7 @@ package dev.flotilla.simulation.mutants;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** One for each rule for sites. */
+/** One mutant for each multi-site rule. */
 final class SiteMutants {
   private static final int SEEDS = 6;
   private static final String PREFER_BRAKES =

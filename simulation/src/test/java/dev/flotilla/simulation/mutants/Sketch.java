@@ -19,7 +19,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** A swarm's scenario, cut down to one group and redrawn where it matters. */
+/**
+ * A scenario builder that starts from a random swarm-testing scenario, reduces it to one group by
+ * default, and overrides selected parameters.
+ */
 final class Sketch {
   private static final long MILLIS = 1_000_000L;
   private static final int FIRST_MILLIS = 1_000;
@@ -54,7 +57,7 @@ final class Sketch {
     return this;
   }
 
-  /** Nodes that host nothing yet. */
+  /** Adds nodes that initially host no replica. */
   Sketch spare(int count) {
     spare = count;
     return this;
@@ -70,7 +73,7 @@ final class Sketch {
     return this;
   }
 
-  /** Messages are lost, repeated and overtaken, a few in a hundred, and take their time. */
+  /** Delays messages, and drops, duplicates or reorders a few percent of them. */
   Sketch links(int spreadMillis) {
     links =
         new LinkConditions(
@@ -93,7 +96,7 @@ final class Sketch {
     return raft(raft.maxAppendBytes(), raft.maxUncommittedBytes(), on);
   }
 
-  /** Appends carry little, so that what belongs together arrives apart. */
+  /** Limits the size of appends, so that related entries arrive in separate messages. */
   Sketch append(int bytes) {
     return raft(bytes, 1 << 20, raft.leaseReads());
   }
@@ -133,7 +136,7 @@ final class Sketch {
     return this;
   }
 
-  /** What is kept of a log for those who are a little behind. */
+  /** Sets how much of the log is retained for slightly lagging followers. */
   Sketch keep(int bytes) {
     limits =
         new NodeOptions.Limits(
@@ -184,13 +187,16 @@ final class Sketch {
     return this;
   }
 
-  /** Transfers of many small parts, so that something happens in their midst. */
+  /** Splits snapshots into many small chunks, so that faults occur during transfers. */
   Sketch snapshotChunks(int bytes) {
     snapshots = new SnapshotExchange.Options(bytes, 1 + random.nextInt(3), 0, 300 * MILLIS);
     return this;
   }
 
-  /** On the average so many milliseconds apart, each within bounds as long. */
+  /**
+   * Schedules faults that are {@code gapMillis} apart on average and last from {@code leastMillis}
+   * to {@code mostMillis}.
+   */
   Sketch fault(Kind kind, int gapMillis, int leastMillis, int mostMillis) {
     int at = FIRST_MILLIS;
     while (true) {

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Snapshots: taking, sending, installing. */
+/** Mutants of the code that takes, sends and installs snapshots. */
 final class SnapshotMutants {
   private SnapshotMutants() {}
 

@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** Sessions, time and conditions of the key-value state machine. */
+/** Mutants of the key-value state machine's retry sessions, clock and conditions. */
 final class StateMachineMutants {
   private StateMachineMutants() {}
 

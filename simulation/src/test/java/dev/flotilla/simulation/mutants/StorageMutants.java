@@ -2,7 +2,7 @@ package dev.flotilla.simulation.mutants;
 
 import java.util.List;
 
-/** What is on disk, and when. */
+/** Mutants that break durability, write ordering or log recovery. */
 final class StorageMutants {
   private StorageMutants() {}
 

@@ -195,7 +195,10 @@ final class TxnMutants {
             "incoming.slots().stream().mapToObj(KeyCodec::fence).toList()"));
   }
 
-  /** They go after the seal, because the digest of the copy would otherwise show it. */
+  /**
+   * Deletes the records after the move's seal step, whose digest check would otherwise detect the
+   * loss.
+   */
   private static Mutant lostInMove(String records, String rule, String keys) {
     return moves(records + "-lost-in-move", rule, "the new owner of a slot lacks its " + records)
         .edit(

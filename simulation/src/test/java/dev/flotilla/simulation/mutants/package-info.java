@@ -1,9 +1,9 @@
 /**
- * The simulator's own test: small deliberate bugs, each of which it must find.
+ * Mutation tests of the simulator: small deliberate bugs, each of which the simulator must detect.
  *
- * <p>A {@link dev.flotilla.simulation.mutants.Mutant} is data: what to replace in which source. It
- * is compiled into memory, one file at a time, and loaded in front of the real classes together
- * with a simulator of its own.
+ * <p>A {@link dev.flotilla.simulation.mutants.Mutant} describes text replacements in source files.
+ * The mutated files are compiled in memory, one at a time, and loaded in place of the real classes,
+ * together with a separate copy of the simulator.
  */
 @NullMarked
 package dev.flotilla.simulation.mutants;

@@ -62,7 +62,7 @@ final class IntentModel {
     READ
   }
 
-  /** What happens beside the attempt and the resolver. */
+  /** The activity that runs concurrently with the attempt and the resolver. */
   enum Rival {
     NONE,
     WRITER,
@@ -70,7 +70,10 @@ final class IntentModel {
   }
 
   /**
-   * @param faults how many of the coordinator's messages have an effect that it does not hear of
+   * A configuration to explore.
+   *
+   * @param faults how many of the coordinator's messages take effect without the coordinator
+   *     getting the response
    */
   record Setup(Work work, int anchor, Rival rival, int faults) {}
 

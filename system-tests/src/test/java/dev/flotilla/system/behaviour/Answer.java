@@ -8,16 +8,16 @@ import java.util.List;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What a step has shown.
+ * The observed result of a step.
  *
- * @param step its line in {@code steps.txt}
+ * @param step the step's line in {@code steps.txt}
  * @param facts {@code status}, {@code header} and {@code body} of a request, or {@code exit},
  *     {@code out} and {@code err} of a command
  */
 record Answer(String step, JsonNode facts) {
   static final Path FOLDER = Path.of("src/test/resources/behaviour");
 
-  /** The lines of a file in that folder, without comments and empty ones. */
+  /** Returns the lines of a file in {@link #FOLDER}, without comments and blank lines. */
   static List<String> lines(String file) throws IOException {
     return Files.readAllLines(FOLDER.resolve(file)).stream()
         .filter(line -> !line.isBlank() && !line.startsWith("#"))

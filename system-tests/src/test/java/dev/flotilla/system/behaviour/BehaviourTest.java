@@ -42,7 +42,7 @@ final class BehaviourTest {
         .isEmpty();
   }
 
-  /** What later releases have changed on purpose differs from an earlier one too. */
+  /** Also allows the intended changes of all later releases. */
   @ParameterizedTest
   @CsvSource({"0.3.0, 0.4.0", "0.4.0, ''"})
   @Timeout(600)
@@ -56,7 +56,7 @@ final class BehaviourTest {
 
     List<String> problems = replay(release + ".jsonl", intended);
 
-    // Those lines may be about steps that this release did not have.
+    // Inherited lines may refer to steps that this release did not have.
     inherited.forEach(line -> problems.remove(Comparison.UNNEEDED + line));
     assertThat(problems)
         .as("differences from %s; target has this build's answers", release)

@@ -6,14 +6,13 @@ import java.util.List;
 import java.util.regex.Pattern;
 
 /**
- * This class finds and compares the column heads of the tables that commands print. It describes a
- * table by one line, as in {@code flotilla scan => KEY | SIZE}. It cannot see a column without a
- * head.
+ * Extracts and compares the column headers of the tables that commands print. One line describes a
+ * table, as in {@code flotilla scan => KEY | SIZE}. Columns without a header are not detected.
  */
 final class Columns {
   private static final String SEPARATOR = " | ";
 
-  /** Heads have no lower-case letters, and at least two spaces separate them. */
+  /** Matches a header row: no lower-case letters, and at least two spaces between headers. */
   private static final Pattern HEADS = Pattern.compile("[A-Z][^a-z]* {2}[^a-z]+");
 
   /** Releases without {@code flotilla quota} complain about its option instead of its name. */
@@ -48,7 +47,10 @@ final class Columns {
     return tables;
   }
 
-  /** The result has the released tables whose heads no longer begin a table of the same step. */
+  /**
+   * Returns the released tables whose headers are not a prefix of a current table's headers for the
+   * same step.
+   */
   static List<String> broken(List<String> released, List<String> today) {
     return released.stream()
         .filter(old -> today.stream().noneMatch(now -> keeps(now, old)))

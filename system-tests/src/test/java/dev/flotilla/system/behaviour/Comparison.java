@@ -13,17 +13,15 @@ import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Finds what a release has answered and this build does not. New fields and headers are no
- * difference; a list of another length is one.
+ * Compares a release's recorded responses with this build's. New fields and headers are allowed; a
+ * change in a list's length is a difference.
  */
 final class Comparison {
   static final String UNNEEDED = "no longer needed: ";
 
   private static final Pattern INTENDED = Pattern.compile("(.+) => (\\S+) because \\S.*");
 
-  /**
-   * @param fact as in {@code body.keys[0].size}
-   */
+  /** A changed value. {@code fact} is its path, such as {@code body.keys[0].size}. */
   private record Difference(String step, String fact, String before, String now) {
     @Override
     public String toString() {
@@ -34,10 +32,7 @@ final class Comparison {
   private final List<Pattern> varying;
   private final List<String> intended;
 
-  /**
-   * @param varying the lines of {@code varying.txt}
-   * @param intended the lines of {@code intended.txt}
-   */
+  /** Creates a comparison from the lines of {@code varying.txt} and {@code intended.txt}. */
   Comparison(List<String> varying, List<String> intended) {
     this.varying =
         varying.stream()
@@ -48,7 +43,10 @@ final class Comparison {
     this.intended = intended;
   }
 
-  /** The differences that are not intended, and the intentions that no difference needs. */
+  /**
+   * Returns the unintended differences, and the lines of {@code intended.txt} that match no
+   * difference.
+   */
   List<String> problems(List<Answer> released, List<Answer> today) {
     List<Difference> found = new ArrayList<>();
     for (int i = 0; i < released.size(); i++) {
@@ -108,7 +106,10 @@ final class Comparison {
                 : it.matcher(name).matches() || it.matcher(fact).matches());
   }
 
-  /** A program that reads a whole number may fail on a fraction. */
+  /**
+   * Returns the JSON type. Integers are a separate type, because a client that expects one may fail
+   * on a fraction.
+   */
   private static String type(JsonNode value) {
     return value.isIntegralNumber() ? "integer" : value.getNodeType().name();
   }

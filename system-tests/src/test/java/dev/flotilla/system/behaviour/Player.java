@@ -32,7 +32,10 @@ import tools.jackson.databind.node.ArrayNode;
 import tools.jackson.databind.node.ObjectNode;
 import tools.jackson.databind.node.StringNode;
 
-/** Takes steps to a cluster, and notes the answers. {@code steps.txt} explains their form. */
+/**
+ * Runs scripted steps against a cluster and records the responses. {@code steps.txt} explains the
+ * step syntax.
+ */
 final class Player implements AutoCloseable {
   record Printed(int exitCode, String out, String err) {}
 
@@ -77,7 +80,7 @@ final class Player implements AutoCloseable {
         .etcdPort();
   }
 
-  /** Begins once the cluster serves, and the balancer knows all of it. */
+  /** Waits until the balancer reports the cluster ready and healthy, then runs the steps. */
   List<Answer> play(List<String> steps) throws IOException, InterruptedException {
     Awaitility.await("the cluster serves")
         .atMost(PATIENCE)
@@ -181,7 +184,10 @@ final class Player implements AutoCloseable {
     return facts;
   }
 
-  /** Of a stream, only the first event's name counts. Pages and protobuf do not count. */
+  /**
+   * Records the response body. For an event stream, only the first event's name is recorded. Long
+   * non-JSON text and protobuf are ignored.
+   */
   private static void noteBody(ObjectNode facts, String type, InputStream content)
       throws IOException {
     if (type.contains("event-stream")) {

@@ -8,7 +8,7 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 
-/** A recorder writes down what the processes of a built release answer. */
+/** Records the responses of a built release's processes. */
 record Recorder(Release release, Path directory) {
   /** Writes {@code VERSION.jsonl}. */
   void record() throws IOException, InterruptedException {
@@ -17,7 +17,7 @@ record Recorder(Release release, Path directory) {
         play("steps.txt").stream().map(Answer::line).toList());
   }
 
-  /** This method writes {@code VERSION-tables.txt}, and no other recording. */
+  /** Writes only {@code VERSION-tables.txt}. */
   void recordTables() throws IOException, InterruptedException {
     Files.write(
         Answer.FOLDER.resolve(release.version() + "-tables.txt"), Columns.of(play("tables.txt")));

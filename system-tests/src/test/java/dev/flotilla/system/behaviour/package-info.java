@@ -1,6 +1,7 @@
 /**
- * Compares behaviour with the last release. {@link dev.flotilla.system.behaviour.Player} takes the
- * steps of {@code resources/behaviour} to a cluster, once to record a release, and in each build.
+ * Compares behaviour with the last release. {@link dev.flotilla.system.behaviour.Player} runs the
+ * steps in {@code resources/behaviour} against a cluster, once to record a release and again in
+ * each build.
  */
 @NullMarked
 package dev.flotilla.system.behaviour;

@@ -9,15 +9,15 @@ import java.util.TreeMap;
 import java.util.regex.Pattern;
 import org.junit.jupiter.api.Test;
 
-/** A file of code has one job, and a long one rarely does. */
+/** Limits the length of source files, because a long file rarely has a single responsibility. */
 final class FileLengthTest {
   private static final int MAX_LINES = 600;
 
-  /** Scripts have no dot in their names. */
+  /** Matches source files, including scripts without an extension. */
   private static final Pattern CODE =
       Pattern.compile("(.*/)?([a-z-]+|.*\\.(java|proto|[cm]?js|css|html|sh|py|rb|go|lua|c))");
 
-  /** Each with its reason. */
+  /** Maps each exempt file to the reason for its exemption. */
   private static final Map<String, String> EXCEPTIONS =
       Map.of(
           "load-balancer/src/main/resources/dev/flotilla/balancer/dashboard/vendor/uPlot.esm.js",

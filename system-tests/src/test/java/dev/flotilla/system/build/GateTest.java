@@ -147,7 +147,7 @@ final class GateTest {
 
     assertThat(full.waitFor()).isEqualTo(130);
     assertThat(children).isNotEmpty();
-    // A process that has ended has no command, even if nobody has collected it.
+    // An exited process has no command, even if it has not been reaped.
     await().until(() -> children.stream().allMatch(child -> child.info().command().isEmpty()));
     assertThat(repository.due()).containsExactly("BIT");
   }

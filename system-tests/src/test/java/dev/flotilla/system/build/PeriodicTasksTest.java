@@ -21,8 +21,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Work that repeats goes through {@code PeriodicTask}, so that it neither ends nor fails in
- * silence. A class repeats work if it uses a scheduler's period, sets a timer again from that
+ * Checks that periodic work uses {@code PeriodicTask}, so that it cannot stop or fail silently. A
+ * class does periodic work if it schedules at a fixed rate or delay, re-arms a timer from that
  * timer's task, or starts a thread and sleeps.
  */
 final class PeriodicTasksTest {
@@ -41,7 +41,7 @@ final class PeriodicTasksTest {
 
   private static final String ONE_CALL = "serves one call, whose caller learns of its end";
 
-  /** Classes that repeat work by themselves, and why no failure of theirs is silent. */
+  /** The classes exempt from the rule, each with the reason why it cannot fail silently. */
   private static final Map<String, String> EXEMPT =
       Map.ofEntries(
           Map.entry("PollingThread", "a failure ends the process, with its reason"),
@@ -130,7 +130,10 @@ final class PeriodicTasksTest {
         .anyMatch(target.asMatchPredicate());
   }
 
-  /** Through the calls, lambdas and method references of its own class. */
+  /**
+   * Returns whether the method reaches itself through calls, lambdas and method references within
+   * its class.
+   */
   private static boolean reachesItself(JavaCodeUnit start) {
     Set<JavaCodeUnit> reached = new HashSet<>();
     Deque<JavaCodeUnit> open = new ArrayDeque<>(Set.of(start));

@@ -10,8 +10,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * A git repository with the real scripts of {@code .ci}. Its Maven, Java and linters only note that
- * they were called, and then do what the file {@code on-NAME} says.
+ * A git repository with the real scripts of {@code .ci} and stubs for Maven, Java and the linters.
+ * The Maven and Java stubs log each call and then run the file {@code on-NAME}, if it exists.
  */
 final class SmallRepository {
   record Ran(int exitCode, String output) {}
@@ -19,7 +19,7 @@ final class SmallRepository {
   private final Path root;
   private final Path machine;
 
-  /** Each suite has a class of its name, and a folder for it. */
+  /** Creates one test class per suite, named after the suite and in a separate directory. */
   SmallRepository(Path temp, String... suites) throws Exception {
     root = temp.resolve("repository");
     machine = Files.createDirectories(temp.resolve("machine/bin")).getParent();
@@ -64,7 +64,7 @@ final class SmallRepository {
     Files.writeString(root.resolve(path), text);
   }
 
-  /** What happens when a test class or a goal of Maven runs. */
+  /** Sets the shell commands that the stubs run for the named test class or Maven goal. */
   void on(String name, String commands) throws IOException {
     Files.writeString(machine.resolve("on-" + name), commands);
   }

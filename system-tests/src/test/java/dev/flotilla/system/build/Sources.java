@@ -48,7 +48,7 @@ final class Sources {
   private final Set<String> files = new TreeSet<>();
   private final Set<String> folders = new HashSet<>();
 
-  /** By full name. The tests of two modules may share a name. */
+  /** Source files by fully qualified class name. Tests in two modules may share a name. */
   private final Map<String, List<String>> classes = new HashMap<>();
 
   private final Map<String, Set<String>> used = new HashMap<>();
@@ -75,7 +75,7 @@ final class Sources {
         });
   }
 
-  /** What a build, an editor or a local cluster has written. */
+  /** Returns whether a build, an editor or a local cluster created the directory. */
   private boolean isNoSource(Path folder) {
     String name = folder.getFileName().toString();
     if (folder.getParent().equals(root) && Set.of("data", "backups", "restored").contains(name)) {
@@ -110,10 +110,10 @@ final class Sources {
   }
 
   /**
-   * All that these classes use, directly or not: classes, their modules' poms, and the files and
-   * folders whose paths a test spells out.
+   * Returns the transitive dependencies of these classes: other classes, their modules' POMs, and
+   * the files and directories that a test names in string literals.
    *
-   * @return each path, with a file that uses it
+   * @return a map from each path to one file that uses it
    */
   Map<String, String> usedBy(Collection<String> start) {
     Map<String, String> reached = new LinkedHashMap<>();
@@ -168,7 +168,10 @@ final class Sources {
     return dot < 0 ? name : name.substring(0, dot);
   }
 
-  /** A test names a path from the checkout, from its module or from its resources. */
+  /**
+   * Resolves a string literal against the checkout, the module and its test resources, and returns
+   * the paths that exist.
+   */
   private Set<String> pathsCalled(String text, String module) {
     if (!PATH.matcher(text).matches()) {
       return Set.of();

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** If {@link Sources} overlooked a use, {@link SuitesTest} would pass in silence. */
+/** If {@link Sources} missed a dependency, {@link SuitesTest} would silently pass. */
 final class SourcesTest {
   @TempDir private Path root;
 

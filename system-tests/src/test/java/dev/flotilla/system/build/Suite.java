@@ -43,13 +43,16 @@ record Suite(
     return words.flatMap(word -> groups.getOrDefault(word, List.of(word)).stream()).toList();
   }
 
-  /** Whether its paths match a file, or all of a folder. As in git, an exclusion always wins. */
+  /**
+   * Returns whether the suite's paths cover a file or a whole directory. As in git, an exclusion
+   * always wins.
+   */
   boolean watches(String path) {
     return paths.stream().anyMatch(listed -> contains(listed, path))
         && paths.stream().noneMatch(listed -> contains(listed, EXCLUDED + path));
   }
 
-  /** The files and folders that its paths name, also to exclude them. */
+  /** Returns all files and directories that the suite lists, including the excluded ones. */
   Stream<String> namedPaths() {
     return paths.stream().map(path -> path.replace(EXCLUDED, ""));
   }

@@ -12,7 +12,10 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 
-/** Only {@code .ci/suites} makes a slow test run, so a mistake there would drop it in silence. */
+/**
+ * Slow tests run only if {@code .ci/suites} lists them, so a mistake there would silently skip
+ * them.
+ */
 final class SuitesTest {
   private static final Path ROOT = Path.of("..");
   private static final Pattern SLOW = Pattern.compile("^ *@Tag\\(\"slow\"\\)", Pattern.MULTILINE);
@@ -50,7 +53,7 @@ final class SuitesTest {
     assertThat(suites.stream().map(Suite::name)).doesNotHaveDuplicates();
   }
 
-  /** A path that has moved never changes, so its suites would never be due. */
+  /** A path that no longer exists never changes, so it would never trigger its suites. */
   @Test
   void everyPathExists() {
     assertThat(suites.stream().flatMap(Suite::namedPaths).distinct())
@@ -98,7 +101,7 @@ final class SuitesTest {
     return lacking;
   }
 
-  /** Programs are listed by their module, and the helpers of tests by their package. */
+  /** Production code is listed by module, and test helpers by package. */
   private static String pathToList(String path) {
     if (path.contains("/src/test/java/") && path.endsWith(".java")) {
       return folderOf(path);

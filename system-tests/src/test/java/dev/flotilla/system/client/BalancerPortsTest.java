@@ -28,9 +28,9 @@ import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the cluster file says about a balancer's ports holds at the sockets. */
+/** Checks over real sockets that a balancer's ports behave as the cluster file specifies. */
 final class BalancerPortsTest {
-  /** The key a. */
+  /** A range request for the key "a", which is in Base64. */
   private static final String RANGE = "{\"key\":\"YQ==\"}";
 
   @TempDir private Path folder;

@@ -55,7 +55,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The Java client through balancers, as users who have the keys below {@code shop/}. */
+/**
+ * Tests the Java client through balancers, as users with permissions for the prefix {@code shop/}.
+ */
 @Timeout(180)
 @Tag("slow")
 final class ClientWithTokenTest {
@@ -67,7 +69,8 @@ final class ClientWithTokenTest {
   @BeforeAll
   static void start() throws IOException {
     cluster = new GuardedCluster(temp, 2);
-    // Spring serves the route from now on at this balancer; the other begins without it.
+    // Starts Spring at this balancer. The other balancer initially serves the client without
+    // Spring.
     new HttpApi(URI.create(cluster.url()), TIMEOUT).send("GET", "/openapi.yaml");
     ann = cluster.connectAs("ann");
     bob = patient("http://127.0.0.1:" + cluster.port(1)).token("bob").connect();
@@ -236,7 +239,7 @@ final class ClientWithTokenTest {
     assertThat(ann.deletePrefix("shop/many/")).isEqualTo(1_200);
   }
 
-  /** More than a group remembers of one client. */
+  /** Sends more concurrent writes than one client's retry session can hold. */
   @Test
   void manyConcurrentWritesOfOneKeyTakeEffectOnceEach() {
     List<CompletableFuture<Outcome<AddResult>>> adds =

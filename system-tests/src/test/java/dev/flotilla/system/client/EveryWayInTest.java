@@ -38,7 +38,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Transactions over two groups, through HTTP, both paths of the Java client, and the command. */
+/**
+ * Tests transactions across two groups through HTTP, the Java client (directly and through a
+ * balancer), and the CLI.
+ */
 @Tag("slow")
 final class EveryWayInTest {
   @TempDir private static Path temp;
@@ -91,7 +94,9 @@ final class EveryWayInTest {
     }
   }
 
-  /** With single quotes, and {@code <} and {@code >} for the tags. */
+  /**
+   * Replaces single quotes with double quotes, and {@code <} and {@code >} with the two hash tags.
+   */
   private static String json(String text) {
     return text.replace('\'', '"').replace("<", here).replace(">", there);
   }

@@ -206,7 +206,7 @@ class FlotillaClientTest {
                 .connect())
         .isInstanceOf(NotAppliedException.class)
         .hasMessageContaining(http + ": this is not a Flotilla node")
-        // A node does not answer what is no HTTP/2, or ends the connection.
+        // The message varies: a node either ignores non-HTTP/2 traffic or disconnects.
         .hasMessageContaining("http://" + node(1) + ": ");
   }
 
@@ -295,7 +295,10 @@ class FlotillaClientTest {
     }
   }
 
-  /** Half of each batch is refused, and no answer for the whole would be true. */
+  /**
+   * The transaction checkers must flag a half-applied batch, whether it is recorded as committed or
+   * as refused.
+   */
   @Test
   void theJudgesOfTransactionsObjectToBatches() {
     Bank bank = new Bank(Map.of("ann", 5L, "bob", 5L));
@@ -323,7 +326,7 @@ class FlotillaClientTest {
     }
   }
 
-  /** Both through the same client, so that they share its connections to the nodes. */
+  /** The reader and the writer use one client, so they share its connections to the nodes. */
   @Test
   void aReaderOfManyLargeValuesDisturbsNobody() {
     client.execute(Request.put("large-read", new byte[1 << 20]));
@@ -456,7 +459,7 @@ class FlotillaClientTest {
 
   @Test
   void aScanThatIsNotConsumedReadsNoMorePages() {
-    // One hash tag, one slot: a page needs one request.
+    // The hash tag puts all keys in one slot, so each page takes one request.
     client.executeAll(
         IntStream.range(0, 2_500).mapToObj(i -> Request.put("{unread}" + i, "v")).toList());
     SimpleMeterRegistry registry = new SimpleMeterRegistry();
@@ -505,7 +508,7 @@ class FlotillaClientTest {
       onClientThread(() -> thrown.complete(catchThrowable(call::run)));
       assertThat(thrown.join()).isInstanceOf(IllegalStateException.class);
     }
-    // Writes, because they follow earlier ones through the log.
+    // Checks with writes, because the log orders them after any earlier write.
     assertThat(client.add("refused", 5)).isEqualTo(5);
     assertThat(keyspace.delete("refused")).isFalse();
   }
@@ -539,7 +542,10 @@ class FlotillaClientTest {
     assertThat(client.scan("gone").map(StoredKey::text)).containsExactly("gone");
   }
 
-  /** Repeats while the answer is there before its stage, which then runs on the caller's thread. */
+  /**
+   * Runs the action on a client thread. Retries if the future has already completed, because the
+   * callback then runs on the caller's thread.
+   */
   private static void onClientThread(Runnable action) {
     Thread caller = Thread.currentThread();
     client

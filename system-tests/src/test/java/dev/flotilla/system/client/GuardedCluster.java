@@ -28,14 +28,14 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * A small cluster with balancers that check tokens. A user's token is their name. Ann and Bob may
- * read and write the keys below {@code shop/}; so may Slow, once a second. Reader may only read
- * them.
+ * A small cluster whose balancers check tokens. A user's token equals the user's name. The users
+ * {@code ann}, {@code bob} and {@code slow} may read and write the prefix {@code shop/}, but {@code
+ * slow} only once per second. The user {@code reader} may only read it.
  */
 final class GuardedCluster implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofMinutes(1);
 
-  /** Talks to the node, and has all rights. */
+  /** A client that connects directly to the node and has all permissions. */
   final FlotillaClient direct;
 
   final Queue<String> audit = new ConcurrentLinkedQueue<>();

@@ -335,7 +335,10 @@ class KeyspaceTest {
     assertThat(client.get("\ud83d\ude00")).isEmpty();
   }
 
-  /** Keys of those who want a lock, in order of arrival, once they are so many. */
+  /**
+   * Waits until the lock has {@code size} contenders, including its holder, and returns their keys
+   * in order of arrival.
+   */
   private static List<String> queue(String name, int size) {
     await().atMost(TIMEOUT).until(() -> keyspace.list(name + "/").size() == size);
     return keyspace.list(name + "/").stream()
@@ -395,7 +398,7 @@ class KeyspaceTest {
     }
   }
 
-  /** As an operator does. */
+  /** Revokes the lease through the etcd API, as an operator would. */
   private static void revokeLease(long id) throws Exception {
     HttpRequest revoke =
         HttpRequest.newBuilder(URI.create(cluster.etcd + "/v3/lease/revoke"))

@@ -23,7 +23,7 @@ import org.awaitility.Awaitility;
 final class OtlpReceiver implements AutoCloseable {
   final List<ResourceSpans> received = new CopyOnWriteArrayList<>();
 
-  /** It takes what comes over HTTP, and then never answers. */
+  /** Whether HTTP exports are recorded but never get a response. */
   volatile boolean hangs;
 
   private final HttpServer http;

@@ -9,13 +9,13 @@ import java.net.Socket;
 import java.util.ArrayDeque;
 import java.util.Queue;
 
-/** Passes connections on to a port of this machine, and can lose what comes back. */
+/** A TCP proxy to a local port that can drop responses. */
 final class Relay implements AutoCloseable {
   private static final InetAddress HERE = InetAddress.getLoopbackAddress();
 
   volatile boolean losesAnswers;
 
-  /** Whether anything has been lost. */
+  /** Whether any response data has been dropped. */
   volatile boolean hasLost;
 
   private final ServerSocket server = new ServerSocket(0, 100, HERE);
@@ -67,7 +67,7 @@ final class Relay implements AutoCloseable {
     sockets.add(socket);
   }
 
-  /** Breaks the open connections. New ones lose nothing. */
+  /** Closes the open connections and stops dropping responses. */
   synchronized void cut() {
     for (Socket socket = sockets.poll(); socket != null; socket = sockets.poll()) {
       close(socket);

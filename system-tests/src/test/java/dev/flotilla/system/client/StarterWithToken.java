@@ -34,7 +34,8 @@ import org.springframework.core.env.MapPropertySource;
 import org.springframework.session.SessionRepository;
 
 /**
- * The starter with a token for one prefix. It runs on the cluster of {@link ClientWithTokenTest}.
+ * Tests the Spring Boot starter with a token that is limited to one prefix, on the cluster of
+ * {@link ClientWithTokenTest}.
  */
 abstract class StarterWithToken {
   private final GuardedCluster cluster;

@@ -70,7 +70,10 @@ final class TracesTest {
     receiver.close();
   }
 
-  /** The SDK reads system properties like its variables. */
+  /**
+   * Starts the cluster. The OpenTelemetry SDK accepts system properties in place of environment
+   * variables.
+   */
   private void start(Map<String, String> settings) throws IOException {
     Map<String, String> all = new HashMap<>(settings);
     all.put("otel.bsp.schedule.delay", "10");
@@ -82,8 +85,8 @@ final class TracesTest {
       all.keySet().forEach(System::clearProperty);
     }
     http = new HttpApi(URI.create(cluster.balancer), GuardedCluster.TIMEOUT);
-    // Until a new balancer knows the rules of access, it refuses requests before they have a
-    // record.
+    // Waits until the balancer has its access rules. Before that, it rejects requests without
+    // tracing them.
     try (FlotillaClient client =
         GuardedCluster.patient(cluster.balancer).throughBalancers().connect()) {
       client.put("ready", "");
@@ -137,7 +140,7 @@ final class TracesTest {
         Map.of("traceparent", sampled(2)),
         HttpApi.EMPTY_BODY);
     putThroughGrpc(sampled(3), 1);
-    putThroughGrpc(sampled(4), 100_000); // too large for the port's short way
+    putThroughGrpc(sampled(4), 100_000); // too large for the gRPC fast path
 
     Span put = receiver.await(trace(1), 1).getFirst();
     assertThat(put.getName()).isEqualTo("put");
@@ -204,7 +207,9 @@ final class TracesTest {
         .getOpenTelemetrySdk();
   }
 
-  /** Returns the spans of the trace, each as the names and kinds from its root down. */
+  /**
+   * Runs the action in a new trace, and returns each child span as a path of names from the root.
+   */
   private List<String> traced(OpenTelemetry application, int spans, Runnable action) {
     var root = application.getTracer("shop").spanBuilder("order").startSpan();
     try (Scope _ = root.makeCurrent()) {

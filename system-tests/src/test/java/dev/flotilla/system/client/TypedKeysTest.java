@@ -38,7 +38,10 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Redis collections through HTTP, the Java client and the commands. The JSON has single quotes. */
+/**
+ * Tests access to Redis collections through HTTP, the Java client and the CLI. The JSON in these
+ * tests uses single quotes.
+ */
 @Tag("slow")
 @Timeout(180)
 final class TypedKeysTest {
@@ -159,7 +162,7 @@ final class TypedKeysTest {
     cluster.direct.put("hidden/secret", "x");
     long bytes = ann.scan("shop/du/jobs:").findFirst().orElseThrow().storedBytes();
 
-    // Each element has its digits and two lengths.
+    // Each element is stored as its digits plus two length fields.
     assertThat(bytes).isBetween(128_890L, 132_000L);
     assertThat(text(http.send("GET", "/v1/kv?prefix=shop/du/jobs")))
         .contains("'type':'list','bytes':" + bytes);

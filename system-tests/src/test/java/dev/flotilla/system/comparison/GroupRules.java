@@ -6,12 +6,15 @@ import java.util.Locale;
 import java.util.function.UnaryOperator;
 
 /**
- * Makes the replies about consumer groups comparable. Their times are rounded, and for Redis 7.0
- * they lose what 7.2 has changed: a read or a claim that gets nothing creates its consumer,
- * consumers have a time of activity, and the lag is right after deletions and trims.
+ * Normalizes replies about consumer groups for comparison. Times are rounded. Against Redis 7.0,
+ * the changes of 7.2 are also masked: an empty read or claim creates its consumer, consumers have
+ * an active time, and the lag is correct after deletions and trims.
  */
 final class GroupRules {
-  /** Random commands make an entry idle for no time, for 500 or 1,000 seconds, or for years. */
+  /**
+   * The rounding step for idle times. The random commands produce idle times of about 0, 500 or
+   * 1,000 seconds, or years.
+   */
   private static final long STEP_MILLIS = 400_000;
 
   private static final boolean OLD = ReferenceRedis.isVersion("7.0");

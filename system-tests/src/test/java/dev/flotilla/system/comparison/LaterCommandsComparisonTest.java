@@ -141,7 +141,10 @@ class LaterCommandsComparisonTest {
     }
   }
 
-  /** Without a pipeline it only discards the events, because those of a flush differ. */
+  /**
+   * Compares the keyspace events of both servers. An empty pipeline only discards them, because the
+   * servers send different events for a flush.
+   */
   private static void compareEvents(
       ServerPair writers, ServerPair subscribers, List<List<String>> pipeline) throws IOException {
     var expected = SignalsComparisonTest.events(writers.redis, subscribers.redis, Set.of());

@@ -30,7 +30,7 @@ final class RandomCommands {
           "return redis.pcall(unpack(ARGV))",
           "redis.setresp(3) return redis.call(unpack(ARGV))");
 
-  /** The section that is not for Redis 7.0. */
+  /** The section of commands that Redis 7.0 does not support. */
   static final String VALKEY = "valkey";
 
   private record Line(String section, boolean exact, boolean rare, List<String> tokens) {}
@@ -42,9 +42,7 @@ final class RandomCommands {
   private final boolean large;
   private final List<Line> lines;
 
-  /**
-   * @param sections those of the file to draw from
-   */
+  /** Creates a generator that draws from the given sections of the file. */
   RandomCommands(long seed, boolean large, List<String> sections) {
     this.random = new SplittableRandom(seed);
     this.operands = new RandomOperands(random, large);
@@ -60,7 +58,9 @@ final class RandomCommands {
         .toList();
   }
 
-  /** The commands after Redis 7.2, which {@link LaterCommandsComparisonTest} compares. */
+  /**
+   * Returns the commands added after Redis 7.2, which {@link LaterCommandsComparisonTest} compares.
+   */
   static List<String> laterCommands() {
     return List.of(
         "delex",
@@ -106,7 +106,10 @@ final class RandomCommands {
     return lines;
   }
 
-  /** Commands to send at once: often one, and else up to 40 with MULTIs and scripts among them. */
+  /**
+   * Returns a random pipeline: often one command, otherwise up to 40 steps that include MULTI
+   * blocks and scripts.
+   */
   List<List<String>> pipeline() {
     List<List<String>> commands = new ArrayList<>();
     for (int steps = random.nextInt(3) == 0 ? 1 : random.nextInt(1, large ? 12 : 40);
@@ -159,14 +162,17 @@ final class RandomCommands {
       return command;
     }
     List<String> eval = new ArrayList<>(command);
-    // Redis takes PFCOUNT for a write.
+    // Redis treats PFCOUNT as a write.
     boolean readOnly = random.nextInt(5) == 0 && !command.getFirst().equalsIgnoreCase("PFCOUNT");
     String name = readOnly ? "EVAL_RO" : "EVAL";
     eval.addAll(0, List.of(name, SCRIPTS.get(random.nextInt(SCRIPTS.size())), "0"));
     return eval;
   }
 
-  /** The command that a script of this class runs, and for any other that command itself. */
+  /**
+   * Returns the inner command if the command runs one of {@link #SCRIPTS}, or else the command
+   * itself.
+   */
   static List<String> unwrapped(List<String> command) {
     return command.size() > 3 && SCRIPTS.contains(command.get(1))
         ? command.subList(3, command.size())
@@ -178,7 +184,7 @@ final class RandomCommands {
     do {
       words = expand(line.tokens);
     } while (!isComparable(words));
-    // A wrong timeout could block for ever.
+    // A blocking command with a corrupted timeout could block forever.
     if (line.exact || random.nextInt(6) > 0 || (BLOCKING.contains(words.getFirst()) && !inMulti)) {
       return words;
     }
@@ -206,7 +212,10 @@ final class RandomCommands {
     return words;
   }
 
-  /** False if the reply would depend on the moment, exhaust Redis, or differ on purpose. */
+  /**
+   * Returns false if the reply would depend on timing, exhaust Redis's resources, or differ by
+   * design.
+   */
   private static boolean isComparable(List<String> words) {
     String name = words.getFirst().toUpperCase(Locale.ROOT);
     String line = String.join("\n", words).toUpperCase(Locale.ROOT) + "\n";
@@ -222,11 +231,12 @@ final class RandomCommands {
           || !words.get(2).matches(compares ? "4294967296|[1-9][0-9]{0,4}" : "[1-9][0-9]{0,4}");
     }
     if (name.equals("XREADGROUP")) {
-      // Without a count it gives only a part of a long backlog here.
+      // Without COUNT, Flotilla returns only part of a long backlog.
       return line.matches("(?s).*\nCOUNT\n[1-9][0-9]{0,3}\n.*");
     }
     if (name.matches("XCLAIM|XAUTOCLAIM|XPENDING")) {
-      // The fifth word may be the least idle time. XAUTOCLAIM allocates memory for its count.
+      // Index 4 may be min-idle-time, which depends on timing. XAUTOCLAIM allocates memory for its
+      // COUNT.
       return (words.size() < 5 || !words.get(4).matches("[1-9][0-9]{0,4}"))
           && !line.contains("\nCOUNT\n4294967296\n");
     }
@@ -235,10 +245,10 @@ final class RandomCommands {
       return words.size() < 4;
     }
     if (name.equals("SCAN")) {
-      // A cursor that the port has not given out is refused.
+      // Flotilla rejects a cursor that it has not issued.
       return words.size() < 2 || !words.get(1).matches("[-+]?0*[1-9][0-9]*");
     }
-    // Redis's own check for an overflow overflows when a field is set to nearly the least integer.
+    // Redis's overflow check itself overflows when a field is set to a value near Long.MIN_VALUE.
     if (name.equals("BITFIELD")
         && line.matches("(?s).*\nSAT\n(.*\n)?SET\nI[^\n]*\n[^\n]*\n-[0-9]{19}\n.*")) {
       return false;
@@ -271,7 +281,9 @@ final class RandomCommands {
     return words;
   }
 
-  /** Splits what is inside a bracket at its bars, and returns the index of the closing bracket. */
+  /**
+   * Splits a bracket's tokens at each top-level "|", and returns the index of the closing bracket.
+   */
   private static int readChoices(List<String> tokens, int start, List<List<String>> choices) {
     int from = start;
     int depth = 0;

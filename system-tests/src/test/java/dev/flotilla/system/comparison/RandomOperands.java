@@ -8,17 +8,23 @@ import java.util.SplittableRandom;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** The keys, members and numbers of random commands. Their ranges are small, so that they meet. */
+/**
+ * Generates the keys, members and numbers of random commands. The ranges are small, so that
+ * commands often use the same ones.
+ */
 final class RandomOperands {
   static final List<String> TYPES = List.of("string", "hash", "list", "set", "zset", "stream");
 
   /**
-   * The elements of a large collection. They fill over 400 pages of 2 KiB, and a root of that size
-   * cannot hold so many stamps of eight bytes. So its tree has at least three levels.
+   * The number of elements in a large collection. They fill over 400 pages of 2 KiB, and a 2 KiB
+   * root cannot hold an 8-byte version tag for each, so the B+tree has at least three levels.
    */
   static final int LARGE = 20_000;
 
-  /** No small positive integer is among them, which as an expiry would end during the test. */
+  /**
+   * Malformed and edge-case arguments. Excludes small positive integers, which as TTLs would expire
+   * during the test.
+   */
   private static final List<String> ODD =
       List.of(
           "",
@@ -70,7 +76,7 @@ final class RandomOperands {
           "redis.call('SET', 'string0', #ARGV / 3) error('stop')",
           "return unknown");
 
-  /** What Redis 7.0 dumps for a small key of each type, and one with a wrong checksum. */
+  /** Redis 7.0's DUMP payloads for a small key of each type, plus one with a wrong checksum. */
   private static final List<String> PAYLOADS =
       Stream.of(
               "00c00c0a003c2af8515c04bcd5",
@@ -88,7 +94,8 @@ final class RandomOperands {
   private long lastId;
 
   /**
-   * @param large whether the first key of each type holds {@link #LARGE} elements
+   * Creates a generator. If {@code large} is true, the first key of each type holds {@link #LARGE}
+   * elements.
    */
   RandomOperands(SplittableRandom random, boolean large) {
     this.random = random;
@@ -184,7 +191,7 @@ final class RandomOperands {
     };
   }
 
-  /** Now and then it is a key that usually has another type. */
+  /** Returns a key for the given type, or occasionally a key for a random type. */
   private String key(String type) {
     if (large && !chance(4)) {
       return type + 0;
@@ -192,12 +199,15 @@ final class RandomOperands {
     return (chance(16) ? pick(TYPES) : type) + random.nextInt(3);
   }
 
-  /** Mostly near one place, and else anywhere. */
+  /** Returns a coordinate that is usually near {@code usual}, and otherwise anywhere in range. */
   private String degrees(double usual, double max) {
     return "" + (chance(4) ? random.nextDouble(-max, max) : usual + random.nextDouble(-2, 2));
   }
 
-  /** It has one function, because Redis lists several in any order. */
+  /**
+   * Returns a library's source with at most one function, because Redis lists functions in
+   * arbitrary order.
+   */
   private String library() {
     String name = "'f" + random.nextInt(3) + "'";
     String body = pick(SCRIPTS).replace("'string0'", "'written'");
@@ -240,7 +250,10 @@ final class RandomOperands {
     return start + "\n" + code;
   }
 
-  /** So many thousand seconds that two expiries are never near each other. */
+  /**
+   * Returns a TTL in thousands of seconds, from a range so wide that two expiries are practically
+   * never close.
+   */
   private int distant() {
     return random.nextInt(100, 1_000_000);
   }
@@ -263,7 +276,7 @@ final class RandomOperands {
     return number + " is an element of a large collection";
   }
 
-  /** Sums of these are exact, so the order of an addition does not matter. */
+  /** Returns a score that is infinite or a multiple of 1/4, so sums are exact in any order. */
   private String score() {
     if (chance(12)) {
       return pick("inf", "-inf");

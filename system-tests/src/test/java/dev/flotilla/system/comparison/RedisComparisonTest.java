@@ -21,8 +21,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Sends the same random commands to the Redis port of two groups and to Redis 7.0, and compares the
- * replies. The long form is {@code -Dflotilla.comparison.rounds=20}.
+ * Sends the same random commands to a two-group cluster and to Redis 7.0, and compares the replies.
+ * For a longer run, set {@code -Dflotilla.comparison.rounds=20}.
  *
  * <p>{@code -Dflotilla.comparison.seed=N} chooses other commands.
  */
@@ -73,7 +73,10 @@ class RedisComparisonTest {
           "bzpopmin",
           "bzpopmax");
 
-  /** They have changed too, but Valkey flags them as blocking, which they are not here. */
+  /**
+   * Commands that have also changed since 7.0, but that Valkey flags as blocking and Flotilla does
+   * not.
+   */
   private static final List<String> WAITS = List.of("wait", "waitaof");
 
   private static ReferenceRedis redis;
@@ -224,7 +227,7 @@ class RedisComparisonTest {
     }
   }
 
-  /** From a few runs to the dense form. */
+  /** Grows the counters from the sparse encoding to the dense one. */
   @Test
   void hyperLogLogsHaveTheSameBytes() throws IOException {
     SplittableRandom random = new SplittableRandom(SEED);
@@ -247,7 +250,7 @@ class RedisComparisonTest {
     }
   }
 
-  /** The search for the nearest places takes a way of its own when they are many. */
+  /** The nearest-neighbour search uses a separate code path when there are many places. */
   @Test
   void searchesAmongManyPlacesFindTheSame() throws IOException {
     SplittableRandom random = new SplittableRandom(SEED);
@@ -283,7 +286,10 @@ class RedisComparisonTest {
     }
   }
 
-  /** Entries that never fit a block by the hundred, of several sizes, names and kinds of values. */
+  /**
+   * The entries vary in size, field names and value types. All are so large that 100 never fit into
+   * one of Redis's stream nodes.
+   */
   @ParameterizedTest
   @ValueSource(ints = {20, 200, 1500, 6000, 40_000})
   void approximateTrimmingKeepsWhatRedisKeeps(int mostBytes) throws IOException {
@@ -310,7 +316,7 @@ class RedisComparisonTest {
     }
   }
 
-  /** Within a pipeline a large string consists of the pieces that its changes have left. */
+  /** Within a pipeline, Flotilla holds a large string as the fragments that its edits produce. */
   @Test
   void aLargeStringIsChangedAsInRedis() throws IOException {
     SplittableRandom random = new SplittableRandom(SEED);
@@ -339,7 +345,7 @@ class RedisComparisonTest {
     }
   }
 
-  /** Builds the type's first key again if it has lost half of its elements. */
+  /** Rebuilds the type's first key if it has lost a third of its elements. */
   private static void fill(ServerPair servers, String type) throws IOException {
     String key = type + 0;
     List<String> sizeAndAdd =
@@ -411,7 +417,10 @@ class RedisComparisonTest {
     }
   }
 
-  /** Sends the command, if there is one, and compares so many replies and messages in any order. */
+  /**
+   * Sends the command unless it is empty, and compares the next {@code count} frames, ignoring
+   * their order.
+   */
   private static void hear(ServerPair subscribers, List<String> command, int count)
       throws IOException {
     List<List<Frame>> heard = new ArrayList<>();
@@ -449,7 +458,10 @@ class RedisComparisonTest {
             facts(servers.redis.call(command)), facts(servers.ours.call(command))));
   }
 
-  /** The name, the arity, the flags that mean something here, and the positions of keys. */
+  /**
+   * Reduces a COMMAND INFO reply to the name, the arity, the flags relevant to Flotilla, and the
+   * key positions.
+   */
   private static Frame facts(Frame reply) {
     Frame info = reply.items().getFirst();
     if (info.items().isEmpty()) {

@@ -13,7 +13,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 
-/** A server of our own on loopback to compare with. */
+/** A real Redis or Valkey server, started on loopback as the reference for comparisons. */
 final class ReferenceRedis implements AutoCloseable {
   private static final String PROGRAM =
       System.getenv().getOrDefault("REDIS_SERVER", "redis-server");
@@ -24,12 +24,15 @@ final class ReferenceRedis implements AutoCloseable {
   private final Process process;
   private final int port;
 
-  /** A Redis 7.0, which stores nothing. {@code REDIS_SERVER} names its program. */
+  /** Starts Redis 7.0 without persistence. {@code REDIS_SERVER} names the executable. */
   ReferenceRedis(Path directory) throws IOException {
     this(directory, PROGRAM, " v=7.0.", "no");
   }
 
-  /** For what Redis 7.0 lacks. It syncs each write. {@code VALKEY_SERVER} names its program. */
+  /**
+   * Starts Valkey, for features that Redis 7.0 lacks, with an fsync on every write. {@code
+   * VALKEY_SERVER} names the executable.
+   */
   static ReferenceRedis valkey(Path directory) throws IOException {
 
     return new ReferenceRedis(directory, VALKEY, "Valkey", "yes");
@@ -40,7 +43,7 @@ final class ReferenceRedis implements AutoCloseable {
     return new ReferenceRedis(directory, VALKEY, "Valkey", "no");
   }
 
-  /** Starts Redis 8.8, whose program {@code REDIS_8_SERVER} names. */
+  /** Starts Redis 8.8. {@code REDIS_8_SERVER} names the executable. */
   static ReferenceRedis redis8(Path directory) throws IOException {
     return new ReferenceRedis(
         directory, System.getenv().getOrDefault("REDIS_8_SERVER", PROGRAM), " v=8.8.", "no");
@@ -53,7 +56,7 @@ final class ReferenceRedis implements AutoCloseable {
       port = free.getLocalPort();
     }
     Path log = directory.resolve("redis.log");
-    // Redis looks for timeouts of blocking commands so many times a second.
+    // --hz sets how many times per second Redis checks blocking commands for timeouts.
     process =
         new ProcessBuilder(
                 program,
@@ -74,7 +77,7 @@ final class ReferenceRedis implements AutoCloseable {
             .redirectOutput(log.toFile())
             .start();
     Runtime.getRuntime().addShutdownHook(new Thread(process::destroyForcibly));
-    // Its own log shows that the port is this process's.
+    // Wait for the log line, which proves that this process owns the port.
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> Files.readString(log).contains("Ready to accept connections"));

@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class ReplyRules {
   private ReplyRules() {}
 
-  /** Null if they agree, and otherwise the place where they first differ. */
+  /** Describes the first difference between the replies, or returns null if they agree. */
   static @Nullable String difference(List<String> sent, Frame expected, Frame actual) {
     List<String> command = RandomCommands.unwrapped(sent);
     String name = command.getFirst().toUpperCase(Locale.ROOT);
@@ -41,7 +41,7 @@ final class ReplyRules {
       return null;
     }
     if (name.equals("HSCAN") && command.contains("NOVALUES")) {
-      return difference(expected, actual); // only a hash of one field is scanned so
+      return difference(expected, actual); // NOVALUES is used only on single-field hashes
     }
     if (name.equals("DUMP")) {
       return difference(withoutFooter(expected), withoutFooter(actual));
@@ -49,7 +49,10 @@ final class ReplyRules {
     return difference(comparable(name, command, expected), comparable(name, command, actual));
   }
 
-  /** Our reply as Redis 7.0 words it, where 7.2 has shortened a score or reworded an error. */
+  /**
+   * Converts Flotilla's reply to the Redis 7.0 form, where 7.2 shortened a score or reworded an
+   * error.
+   */
   static Frame asInOldRedis(List<String> sent, Frame expected, Frame actual) {
     if (actual.isError()) {
       return actual.with(actual.text().replace("timeout is out of range", "timeout is negative"));
@@ -74,7 +77,10 @@ final class ReplyRules {
     return actual.with(items);
   }
 
-  /** A large sorted set of Redis keeps a score of -0, which the manual says is stored as 0. */
+  /**
+   * Returns whether the replies match apart from scores of -0, which Redis keeps in a large sorted
+   * set and Flotilla stores as 0, as documented.
+   */
   private static boolean hasLostSigns(Frame expected, Frame actual) {
     if (expected.type() != actual.type() || expected.items().size() != actual.items().size()) {
       return false;
@@ -88,7 +94,7 @@ final class ReplyRules {
         || (expected.text().equals("-0") && actual.text().equals("0"));
   }
 
-  /** The last ten bytes of a payload follow from the server's version. */
+  /** Removes the last ten bytes of a DUMP payload, which depend on the server's version. */
   private static Frame withoutFooter(Frame dump) {
     int end = dump.text().length() - 10;
     return dump.type() == '$' && end > 0
@@ -167,7 +173,7 @@ final class ReplyRules {
     };
   }
 
-  /** Redis's PFCOUNT notes its result in a HyperLogLog's header. */
+  /** Removes the cardinality that Redis's PFCOUNT caches in a HyperLogLog's header. */
   private static Frame withoutCount(Frame reply) {
     return reply.with(reply.text().replaceFirst("(?s)^(HYLL....).{8}", "$1"));
   }
@@ -179,7 +185,7 @@ final class ReplyRules {
         : reply.with(reply.items().stream().map(ReplyRules::withPlainDoubles).toList());
   }
 
-  /** Two fields count the nodes of Redis's own data structure. */
+  /** Masks the two fields that describe Redis's internal radix tree. */
   private static Frame withoutLayout(Frame reply) {
     List<Frame> items = new ArrayList<>(reply.items());
     for (int i = 1; i < items.size(); i += 2) {
@@ -190,7 +196,7 @@ final class ReplyRules {
     return reply.with(items);
   }
 
-  /** Sorts runs of so many items. */
+  /** Sorts the items in tuples of {@code run} consecutive items. */
   static Frame sorted(Frame reply, int run) {
     Map<String, List<Frame>> runs = new TreeMap<>();
     for (int i = 0; i < reply.items().size(); i += run) {
@@ -200,7 +206,7 @@ final class ReplyRules {
     return reply.with(runs.values().stream().flatMap(List::stream).toList());
   }
 
-  /** Types and lengths. */
+  /** Reduces a reply to its types and item counts. */
   private static Frame shape(Frame reply) {
     return reply.type() == '_' || reply.type() == '+'
         ? reply

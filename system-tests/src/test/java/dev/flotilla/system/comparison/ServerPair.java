@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** Sends the same commands to Redis and to the port, and collects where they differ. */
+/** Sends the same commands to Redis and to Flotilla's Redis port, and collects the differences. */
 final class ServerPair implements AutoCloseable {
   private static final int MAX_DIFFERENCES = 40;
 
@@ -48,7 +48,10 @@ final class ServerPair implements AutoCloseable {
     succeeded.add("flushall");
   }
 
-  /** After a difference both start again without keys, so that it causes no further ones. */
+  /**
+   * Returns whether both servers reply alike. After a difference, both are flushed to avoid
+   * follow-on differences.
+   */
   boolean run(List<List<String>> pipeline) throws IOException {
     redis.send(pipeline.stream().flatMap(ServerPair::withSweep).toList());
     ours.send(pipeline);
@@ -69,7 +72,7 @@ final class ServerPair implements AutoCloseable {
     return agree;
   }
 
-  /** Redis counts a key that has expired until something meets it, as a scan does. */
+  /** Adds a SCAN before DBSIZE, because Redis counts an expired key until something accesses it. */
   private static Stream<List<String>> withSweep(List<String> command) {
     return countsKeys(command)
         ? Stream.of(List.of("SCAN", "0", "COUNT", "100000"), command)
@@ -124,7 +127,10 @@ final class ServerPair implements AutoCloseable {
     return isOldRedis ? ReplyRules.asInOldRedis(command, expected, actual) : actual;
   }
 
-  /** Keeps one difference for each command, and tells whether there is none. */
+  /**
+   * Records at most one difference per command name, and returns whether {@code difference} is
+   * null.
+   */
   boolean note(List<String> command, @Nullable String difference) {
     if (difference != null) {
       String name = RandomCommands.unwrapped(command).getFirst().toUpperCase(Locale.ROOT);

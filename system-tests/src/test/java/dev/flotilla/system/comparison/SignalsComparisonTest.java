@@ -25,14 +25,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Compares with Redis 7.0 what the port sends unasked: notifications, messages, invalidations. */
+/**
+ * Compares server pushes with those of Redis 7.0: keyspace notifications, Pub/Sub messages and
+ * invalidations.
+ */
 @Tag("slow")
 class SignalsComparisonTest {
 
   private static final long SEED = Long.getLong("flotilla.comparison.seed", 1);
   private static final int ROUNDS = Integer.getInteger("flotilla.comparison.rounds", 1);
 
-  /** So many that each group has one. A group's events come in their order. */
+  /**
+   * Marker keys, enough for each group to own one. A group's events are ordered, so a marker's
+   * event follows all earlier ones.
+   */
   private static final List<String> MARKS =
       IntStream.range(0, 12).mapToObj(i -> "mark:" + i).toList();
 
@@ -77,7 +83,8 @@ class SignalsComparisonTest {
     try (ServerPair writers = connect(2);
         ServerPair subscribers = connect(2)) {
       writers.flushAll();
-      // Beside an A, Redis leaves the n out of what CONFIG GET gives, although it holds.
+      // With the flag A, Redis omits n from CONFIG GET although it is in effect. So compare without
+      // n.
       writers.run("CONFIG", "SET", "notify-keyspace-events", "AKE");
       writers.run("CONFIG", "GET", "notify-keyspace-events");
       writers.run("CONFIG", "SET", "notify-keyspace-events", "AKEn");
@@ -125,7 +132,7 @@ class SignalsComparisonTest {
   /** The events so far, by the kind of channel, the database and the key. */
   static Map<String, List<String>> events(
       FrameSocket writer, FrameSocket subscriber, Set<String> awaited) throws IOException {
-    // A read waits until the locks of the last commit have ended, and so have sent their events.
+    // This read waits until the last commit's locks are released, which emits their events.
     List<String> read = new ArrayList<>(List.of("EXISTS", "none"));
     awaited.forEach(key -> read.add(key.substring(key.indexOf(':') + 1)));
     writer.call(read);
@@ -141,7 +148,7 @@ class SignalsComparisonTest {
       String event = ofKey ? message.get(3) : channel[1];
       if (MARKS.contains(key)) {
         marks += event.equals("set") ? 1 : 0;
-      } else if (!event.endsWith("consumer")) { // Redis 7.2 creates them at other moments
+      } else if (!event.endsWith("consumer")) { // Redis 7.2 creates consumers at different times
         events.computeIfAbsent(channel[0] + ":" + key, _ -> new ArrayList<>()).add(event);
       }
     }

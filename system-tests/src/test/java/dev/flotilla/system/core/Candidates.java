@@ -15,12 +15,14 @@ import java.util.Locale;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
-/** Clients that stand for one election again and again. Each leads for a moment. */
+/** Clients that repeatedly campaign in one election and lead briefly when they win. */
 final class Candidates implements AutoCloseable {
   private static final int LEADS_MILLIS = 300;
 
   /**
-   * @param endNanos from then on it did not count on leading any more
+   * One period of leadership.
+   *
+   * @param endNanos the last time at which the client relied on being the leader
    */
   private record Reign(long token, long beginNanos, long endNanos) {}
 
@@ -29,9 +31,7 @@ final class Candidates implements AutoCloseable {
   private final List<Reign> reigns = Collections.synchronizedList(new ArrayList<>());
   private final CountDownLatch stop = new CountDownLatch(1);
 
-  /**
-   * @param nodes addresses for clients
-   */
+  /** Starts {@code count} candidates that connect to the given node addresses. */
   Candidates(int count, List<String> nodes) {
     for (int i = 0; i < count; i++) {
       FlotillaClient client =
@@ -56,14 +56,17 @@ final class Candidates implements AutoCloseable {
         }
         reigns.add(new Reign(leadership.token(), begin, last));
       } catch (FlotillaException e) {
-        // No leader of the group, or the lease ended meanwhile: stands again.
+        // The group has no leader or the lease expired, so campaign again.
       } catch (InterruptedException e) {
         return;
       }
     }
   }
 
-  /** Ends the election and says how long nobody led, in a line. */
+  /**
+   * Stops the candidates, asserts that no leaders overlapped, and returns a one-line summary of the
+   * gaps between them.
+   */
   String finish() throws InterruptedException {
     stop.countDown();
     for (Thread thread : threads) {

@@ -36,13 +36,13 @@ import org.junit.jupiter.api.extension.TestWatcher;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * One cluster of processes with TLS and tokens serves HTTP, Java and etcd clients through the
- * faults and changes that every cluster meets. A step begins with a healthy cluster and uses keys
- * of its own, so it also runs alone. A new feature adds at most one step; {@link WrittenKeys} and
- * {@link CountingWriters} give it a checked load.
+ * Runs common faults and changes against one multi-process cluster with TLS and tokens, which
+ * serves HTTP, Java and etcd clients. Each test starts with a healthy cluster and uses separate
+ * keys, so it can also run alone. A new feature adds at most one test; {@link WrittenKeys} and
+ * {@link CountingWriters} provide a verified load.
  *
- * <p>{@code -Dflotilla.evidence.kills=20} and {@code -Dflotilla.etcd.kills=60} are the long forms.
- * {@code -Dflotilla.secure=false} leaves out TLS and tokens.
+ * <p>For long runs, set {@code -Dflotilla.evidence.kills=20} and {@code -Dflotilla.etcd.kills=60}.
+ * {@code -Dflotilla.secure=false} disables TLS and tokens.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class CoreIT {

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.awaitility.Awaitility;
 
 /**
- * Applications that write and count with the Java client. Whatever happens to leaders, they see no
- * error, and each of their requests takes effect once.
+ * Background threads that write keys and increment counters with the Java client. Despite leader
+ * failures, no request may fail, and each must take effect exactly once.
  */
 final class CountingWriters implements AutoCloseable {
   private static final int THREADS = 6;
@@ -27,9 +27,7 @@ final class CountingWriters implements AutoCloseable {
   private final List<Writer> writers = new ArrayList<>();
   private final FlotillaClient client;
 
-  /**
-   * @param prefix of their keys, which no other step may use
-   */
+  /** Starts the writers. No other test step may use the key prefix. */
   CountingWriters(SharedCluster cluster, String prefix) {
     client = cluster.client();
     for (int i = 0; i < THREADS; i++) {
@@ -37,7 +35,7 @@ final class CountingWriters implements AutoCloseable {
     }
   }
 
-  /** Waits until each has finished a round that it had not begun yet. */
+  /** Waits until each writer has completed a round that started after this call. */
   void awaitProgress() {
     for (Writer writer : writers) {
       long wanted = writer.rounds.get() + 2;
@@ -49,7 +47,7 @@ final class CountingWriters implements AutoCloseable {
     assertThat(failures).isEmpty();
   }
 
-  /** Ends the writes, checks every key, and says what was seen, in a line. */
+  /** Stops the writers, verifies every key, and returns a one-line summary. */
   String finish() throws InterruptedException {
     stopped.set(true);
     for (Writer writer : writers) {
@@ -81,7 +79,7 @@ final class CountingWriters implements AutoCloseable {
     client.close();
   }
 
-  /** Puts and adds in turn; the keys are spread over all groups. */
+  /** A thread that alternates adds and puts, on keys spread over all groups. */
   private final class Writer {
     static final int COUNTERS = 8;
 

@@ -15,8 +15,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.junit.jupiter.api.TestReporter;
 
 /**
- * Elections and watches while the leader of their group is killed again and again, 5 s apart if a
- * node is back that soon.
+ * Tests elections and watches while their group's leader is killed repeatedly, every 5 s if the
+ * node restarts that quickly.
  */
 final class EtcdFailover {
   private static final Duration APART = Duration.ofSeconds(5);
@@ -30,8 +30,8 @@ final class EtcdFailover {
   }
 
   /**
-   * Each kill hits the leader of the ordered keyspace and of the sharded keys at once, and one of
-   * them the balancer too.
+   * Each kill hits a node that leads both the ordered keyspace and the sharded keys. One round also
+   * kills the balancer.
    */
   void underWatchers(TestReporter figures) throws InterruptedException {
     List<String> nodes = cluster.addresses();
@@ -79,7 +79,7 @@ final class EtcdFailover {
     }
   }
 
-  /** Says how far apart the kills were, in a line. */
+  /** Kills the leaders and returns a one-line summary of the intervals between kills. */
   private String killLeaders(ShardedWatchers sharded) throws InterruptedException {
     List<Long> roundsMillis = new ArrayList<>();
     sharded.awaitProgress();
@@ -92,7 +92,8 @@ final class EtcdFailover {
         cluster.balancer().start();
       }
       cluster.bringBack(leader);
-      // A restart shortens a replica's history: no watcher may be away while all of them restart.
+      // A restart shortens a replica's event history, so no watcher may stay disconnected while all
+      // replicas restart.
       sharded.awaitProgress();
       Thread.sleep(APART.minusNanos(System.nanoTime() - beginNanos)); // the rate of kills
       leader = cluster.awaitLeaderOfBoth();
@@ -109,7 +110,7 @@ final class EtcdFailover {
       try {
         keyspace.put("events/" + i % 10, Long.toString(i));
       } catch (FlotillaException e) {
-        // The history tells what became of it.
+        // The event history shows whether the write was applied.
       }
     }
   }

@@ -70,7 +70,7 @@ final class EtcdGroup implements AutoCloseable {
     return result.getRevision();
   }
 
-  /** The value at a revision, 0 = the newest. */
+  /** Returns the value at a revision, or the latest value if the revision is 0. */
   ByteString get(String key, long revision) {
     Query query =
         Query.newBuilder()

@@ -20,7 +20,7 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Watchers at the port for etcd's clients, which resume after every broken connection. */
+/** Watchers on the etcd port that resume after every broken connection. */
 final class EtcdWatchers implements AutoCloseable {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("events/");
 
@@ -30,9 +30,7 @@ final class EtcdWatchers implements AutoCloseable {
   private final List<List<Long>> seen = new ArrayList<>();
   private final CountDownLatch stop = new CountDownLatch(1);
 
-  /**
-   * @param first revision to watch from
-   */
+  /** Starts {@code count} watchers from revision {@code first}. */
   EtcdWatchers(int count, String etcd, long first) {
     this.channel = SuiteSecurity.channel(etcd, Party.USER);
     this.first = first;
@@ -49,7 +47,7 @@ final class EtcdWatchers implements AutoCloseable {
       try {
         follow(next, revisions);
       } catch (StatusException e) {
-        // The balancer is gone, or the group has no leader: resumes from where it was.
+        // The balancer is down or the group has no leader. Resume after the last revision seen.
         channel.resetConnectBackoff();
       } catch (InterruptedException e) {
         return;
@@ -83,7 +81,10 @@ final class EtcdWatchers implements AutoCloseable {
     call.cancel("done", null);
   }
 
-  /** Waits until all have seen the last of these revisions, and compares everything. */
+  /**
+   * Waits until every watcher has seen the last revision, then asserts that each saw exactly these
+   * revisions.
+   */
   void expect(List<Long> written) throws InterruptedException {
     org.awaitility.Awaitility.await("the last event")
         .atMost(120, TimeUnit.SECONDS)

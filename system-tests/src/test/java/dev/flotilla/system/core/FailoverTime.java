@@ -54,7 +54,10 @@ final class FailoverTime {
     assertThat(recoveriesMillis).hasSameSizeAs(groups);
   }
 
-  /** Kills the leader while a client writes to its group; until a success in a higher term. */
+  /**
+   * Kills the leader while a client writes to its group, and returns the time until a write
+   * succeeds in a higher term.
+   */
   private static Duration recovery(SharedCluster cluster, String group, String leader)
       throws IOException {
     AtomicLong term = new AtomicLong();
@@ -81,7 +84,7 @@ final class FailoverTime {
                       return;
                     }
                   } catch (IOException e) {
-                    // Goes on: the balancer is there, the group comes back.
+                    // Retry: the balancer is still up, and the group will recover.
                   }
                 }
               });

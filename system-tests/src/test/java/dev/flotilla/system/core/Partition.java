@@ -26,7 +26,7 @@ final class Partition implements AutoCloseable {
     }
   }
 
-  /** Waits until the others lead all groups of the victim, which notices that by itself. */
+  /** Waits until other nodes lead all of the victim's groups and the victim has stepped down. */
   void awaitTakeover() {
     for (String group : List.of("g1", "etcd", "meta")) {
       Awaitility.await("another leader of " + group + " than n" + victim)

@@ -168,7 +168,7 @@ final class ShardedWatchers implements AutoCloseable {
     assertThat(failures).isEmpty();
   }
 
-  /** Ends the writes, compares everything, and says what was seen, in a line. */
+  /** Stops the writer, verifies every watcher's changes, and returns a one-line summary. */
   String finish() throws InterruptedException {
     writing = false;
     writer.join();

@@ -13,15 +13,15 @@ import java.util.List;
 import org.awaitility.Awaitility;
 
 /**
- * Three nodes with sharded keys, the keyspace {@code etcd} and {@code meta}, and a balancer. The
- * nodes have networks of their own where the machine allows it. For many kills, up to two more
- * groups have three nodes each.
+ * A balancer and three nodes with sharded keys, the keyspace {@code etcd} and the metadata group.
+ * Each node has a network namespace if the host allows it. Runs with many kills add up to two more
+ * groups of three nodes each.
  */
 final class SharedCluster extends ProcessCluster {
   /** The members of g1 and of etcd. */
   static final List<Integer> FIRST_NODES = List.of(1, 2, 3);
 
-  /** Above any election's, on a machine that is busy with other things. */
+  /** A timeout that exceeds any election, even on a busy machine. */
   static final Duration PATIENCE = Duration.ofSeconds(60);
 
   private SharedCluster(ClusterBuilder builder) throws IOException {
@@ -38,9 +38,11 @@ final class SharedCluster extends ProcessCluster {
                 .etcdPort()
                 .network(Namespaces.orLoopback(3 * groups))
                 .tls(tls)
-                // Without TLS, commands come from another network than the nodes' own.
+                // Without TLS, admin commands must be allowed explicitly, as they come from outside
+                // the nodes' network.
                 .with(tls ? "" : "admin: any")
-                // The steps choose nodes by what they lead.
+                // The tests choose nodes by the groups that they lead, so the planner must not move
+                // leaders.
                 .with("placement: {paused: true}"));
     cluster.startAndAwait(cluster::awaitHealthy);
     cluster.endBootstrap();

@@ -29,9 +29,10 @@ final class WrittenKeys implements AutoCloseable {
   private final long etcdRevision;
 
   /**
-   * Writes one key by Java and one by etcd's API. HTTP clients write on until they are stopped.
+   * Writes one key with the Java client and one through the etcd API, and starts HTTP clients that
+   * write until they are stopped.
    *
-   * @param prefix of the keys, which no other step may use
+   * @param prefix the key prefix, which no other step may use
    */
   WrittenKeys(SharedCluster cluster, String prefix) {
     this.prefix = prefix;
@@ -66,7 +67,7 @@ final class WrittenKeys implements AutoCloseable {
     ledger.close();
   }
 
-  /** Ends the writes, and reads all back. */
+  /** Stops the writers and reads all keys back. */
   void assertNothingIsLost() throws IOException {
     stopWriting();
     ledger.assertNothingIsLost();

@@ -1,4 +1,7 @@
-/** The one cluster of processes that every change is tested with. Begin at {@code CoreIT}. */
+/**
+ * The system tests that run for every change, on one shared cluster of processes. Start reading at
+ * {@code CoreIT}.
+ */
 @NullMarked
 package dev.flotilla.system.core;
 

@@ -11,7 +11,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 @EnabledOnOs(OS.LINUX)
 final class BuildScriptsTest {
-  /** With CDPATH, cd prints the folder that it finds. */
+  /** With CDPATH set, cd prints the directory that it finds. */
   @ParameterizedTest
   @ValueSource(strings = {"packages/build.sh", "packages/archive.sh", "docker/build.sh"})
   void aScriptFindsItsCheckoutWhenCdpathIsExported(String script) throws Exception {

@@ -25,7 +25,7 @@ record Chart(Path folder) {
     return this;
   }
 
-  /** As the release flotilla in the namespace db. */
+  /** Renders the chart as release {@code flotilla} in namespace {@code db}. */
   String render(String values) throws IOException {
     return render(values, "1.35.0");
   }

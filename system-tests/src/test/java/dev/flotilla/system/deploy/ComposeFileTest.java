@@ -63,7 +63,7 @@ class ComposeFileTest {
       assertThat(list(service.path("volumes"))).contains("./config:/etc/flotilla:ro");
       volumes.add(service.path("volumes").path(0).asString(""));
     }
-    // A folder for each, or two would stand in each other's way.
+    // Each node needs a separate data volume.
     assertThat(volumes).hasSize(9).allMatch(volume -> volume.endsWith(":/var/lib/flotilla"));
     assertThat(cluster.balancer().advertise().host()).isEqualTo("balancer");
   }
@@ -160,9 +160,9 @@ class ComposeFileTest {
       JsonNode service = services().get(node.name());
       assertThat(service.path("stop_grace_period").asString("")).isEqualTo("30s");
       assertThat(service.path("restart").asString("")).isEqualTo("unless-stopped");
-      // The image's own: whether it is alive.
+      // Nodes use the image's health check, which tests liveness.
       assertThat(service.has("healthcheck")).isFalse();
-      // Libraries are unpacked there; Docker's default forbids to run what lies in it.
+      // Native libraries are unpacked into /tmp, and Docker mounts a tmpfs noexec by default.
       assertThat(list(service.path("tmpfs"))).anyMatch(mount -> mount.startsWith("/tmp:rw,exec"));
     }
   }

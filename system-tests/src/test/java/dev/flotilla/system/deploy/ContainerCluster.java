@@ -37,11 +37,11 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * One group of three nodes and a balancer, each in a container of its own, on one network, locked
- * down as the Compose file does it.
+ * One group of three nodes and a balancer, in separate containers on one network, hardened as in
+ * the Compose file.
  *
- * <p>Nodes are asked for their state inside their containers: one that was cut off can be asked
- * too.
+ * <p>A node's status is queried from inside its container, which also works while it is
+ * disconnected.
  */
 final class ContainerCluster implements AutoCloseable {
   static final List<String> NODES = List.of("n1", "n2", "n3");
@@ -57,19 +57,17 @@ final class ContainerCluster implements AutoCloseable {
   private final String image;
   private final Path config;
 
-  /** In the volumes' names, so that two builds do not share them. */
+  /** A unique prefix for volume names, so that concurrent builds do not share volumes. */
   private final String run = "flotilla-it-" + UUID.randomUUID().toString().substring(0, 8);
 
   private final Map<String, GenericContainer<?>> containers = new LinkedHashMap<>();
 
-  /**
-   * @param config a new folder for the cluster file
-   */
+  /** Writes the cluster file into the new directory {@code config}. */
   ContainerCluster(String image, Path config) throws IOException {
     this.image = image;
     this.config = config;
     Files.createDirectories(config);
-    // The image's user is not the one who runs the tests.
+    // The container runs as a different user than the tests.
     Files.setPosixFilePermissions(config, PosixFilePermissions.fromString("rwxr-xr-x"));
     write("cluster.yaml", clusterFile());
   }
@@ -104,7 +102,7 @@ final class ContainerCluster implements AutoCloseable {
     Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
   }
 
-  /** Makes all containers and starts them at once. */
+  /** Creates all containers and starts them concurrently. */
   void start() {
     NODES.forEach(this::makeNode);
     containers.put(
@@ -149,8 +147,7 @@ final class ContainerCluster implements AutoCloseable {
         .withCapDrop(Capability.ALL)
         .withSecurityOpts(List.of("no-new-privileges:true"))
         .withMemory(1L << 30)
-        // Not by Testcontainers' own methods, which first try an image that would have to be
-        // pulled.
+        // Avoid Testcontainers' mount methods, which first need to pull a helper image.
         .withBinds(
             new Bind(volume, new Volume("/var/lib/flotilla")),
             new Bind(config.toString(), new Volume("/etc/flotilla"), AccessMode.ro));
@@ -160,7 +157,7 @@ final class ContainerCluster implements AutoCloseable {
     return run + "-" + name;
   }
 
-  /** A node is ready when the others are, so it cannot be waited for one by one. */
+  /** A wait strategy that does not wait, because a node cannot become ready without the others. */
   private static final class ForNothing extends AbstractWaitStrategy {
     @Override
     protected void waitUntilReady() {}
@@ -174,7 +171,9 @@ final class ContainerCluster implements AutoCloseable {
     return docker.inspectContainerCmd(id(name)).exec();
   }
 
-  /** Where the balancer is published right now: another port each time its container starts. */
+  /**
+   * Returns the balancer's published address. The port changes with each start of its container.
+   */
   String balancer() {
     Ports.Binding[] bindings =
         inspect(BALANCER)
@@ -190,11 +189,7 @@ final class ContainerCluster implements AutoCloseable {
         + bindings[0].getHostPortSpec();
   }
 
-  /**
-   * Asks the container to end, and waits for it.
-   *
-   * @return the exit code
-   */
+  /** Stops the container gracefully and returns its exit code. */
   long stop(String name) {
     docker.stopContainerCmd(id(name)).withTimeout(STOP_SECONDS).exec();
     return Objects.requireNonNull(inspect(name).getState().getExitCodeLong());
@@ -221,7 +216,7 @@ final class ContainerCluster implements AutoCloseable {
         .exec();
   }
 
-  /** Removes a node's container and its volume, and starts it anew with an empty one. */
+  /** Removes a node's container and volume, and restarts the node with an empty volume. */
   void loseVolumeOf(String name) {
     Objects.requireNonNull(containers.get(name)).stop();
     docker.removeVolumeCmd(volume(name)).exec();
@@ -234,7 +229,7 @@ final class ContainerCluster implements AutoCloseable {
     return Objects.requireNonNull(containers.get(name)).execInContainer(command);
   }
 
-  /** What the engine's health check says: starting, healthy or unhealthy. */
+  /** Returns Docker's health status: starting, healthy or unhealthy. */
   String health(String name) {
     return String.valueOf(inspect(name).getState().getHealth().getStatus());
   }
@@ -243,7 +238,7 @@ final class ContainerCluster implements AutoCloseable {
     return run(node, "/opt/flotilla/probe", "8081", "/readyz").getExitCode() == 0;
   }
 
-  /** The node's replica, as it sees itself; empty when it does not answer. */
+  /** Returns the replica status that the node reports, or empty if it does not respond. */
   Optional<JsonNode> replica(String node) {
     try {
       Container.ExecResult result =
@@ -252,7 +247,7 @@ final class ContainerCluster implements AutoCloseable {
           ? Optional.of(JSON.readTree(result.getStdout()).path("groups").path(0))
           : Optional.empty();
     } catch (IOException | IllegalStateException | DockerException | JacksonException e) {
-      // It does not run, or ends just now.
+      // The container is stopped or stopping.
       return Optional.empty();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -260,7 +255,7 @@ final class ContainerCluster implements AutoCloseable {
     }
   }
 
-  /** Who says that it leads, in the highest term. */
+  /** Returns the node that reports being the leader in the highest term. */
   Optional<String> leader() {
     String leader = null;
     long term = -1;

@@ -50,7 +50,7 @@ class ContainerIT {
   static void buildAndStart() throws IOException, InterruptedException {
     Optional<String> lacking = ContainerImage.lacking();
     if (lacking.isPresent()) {
-      // A skipped class leaves no line in the build's output by itself.
+      // Otherwise the build output would not mention the skipped class.
       System.out.println("ContainerIT is skipped: " + lacking.get());
       abort(lacking.get());
     }
@@ -96,7 +96,7 @@ class ContainerIT {
       Container.ExecResult refused = cluster().run(name, "touch", "/opt/flotilla/lib/other.jar");
       assertThat(refused.getExitCode()).isNotZero();
       assertThat(refused.getStderr()).contains("Read-only file system");
-      // Process 1 is the JVM: no shell stands between it and SIGTERM.
+      // The JVM is PID 1, so it receives SIGTERM directly.
       assertThat(cluster().run(name, "cat", "/proc/1/comm").getStdout().strip()).isEqualTo("java");
     }
   }

@@ -11,11 +11,11 @@ import java.util.concurrent.TimeUnit;
 import org.testcontainers.DockerClientFactory;
 
 /**
- * The image under test, built by deploy/docker/build.sh as an operator would, on a base that is
- * here already: no registry is asked for anything.
+ * The image under test, built by deploy/docker/build.sh as an operator would build it. The base
+ * image must exist locally, because no registry is contacted.
  */
 final class ContainerImage {
-  /** One with bash, with or without a Java. deploy/docker/make-base.sh makes one. */
+  /** The base image, which needs bash but not Java. deploy/docker/make-base.sh builds one. */
   private static final String BASE =
       System.getProperty("flotilla.container.base", "flotilla-base:bookworm");
 
@@ -24,14 +24,14 @@ final class ContainerImage {
 
   private ContainerImage() {}
 
-  /** Why no container can be run here; empty when some can. */
+  /** Returns the reason why this machine cannot run containers, or empty if it can. */
   static Optional<String> lacking() {
     Optional<String> engine = lackingEngine();
     return engine.isPresent() ? engine : lackingCommand().or(ContainerImage::lackingBase);
   }
 
   private static Optional<String> lackingEngine() {
-    // Testcontainers' own cleaner is an image that would have to be pulled.
+    // Ryuk, the resource reaper of Testcontainers, is an image that would have to be pulled.
     if (!Boolean.parseBoolean(System.getenv("TESTCONTAINERS_RYUK_DISABLED"))) {
       return Optional.of("TESTCONTAINERS_RYUK_DISABLED is not true, and no image can be pulled");
     }
@@ -89,7 +89,7 @@ final class ContainerImage {
         new ProcessBuilder(
                 List.of(
                     "env",
-                    "FLOTILLA_PREPARED=1", // the build that is being tested is there already
+                    "FLOTILLA_PREPARED=1", // the code under test is already built
                     "bash",
                     DEPLOY.resolve("docker/build.sh").toString(),
                     "--base",

@@ -98,7 +98,7 @@ class HelmChartTest {
     for (JsonNode set : manifests.ofKind("StatefulSet")) {
       JsonNode spec = set.path("spec");
       assertThat(spec.path("replicas").asInt(0)).isEqualTo(3);
-      // Founders begin a group together: none may wait for another to be ready.
+      // The initial members bootstrap a group together, so none may wait for another to be ready.
       assertThat(spec.path("podManagementPolicy").asString("")).isEqualTo("Parallel");
       // With that policy, a rolling update deletes a pod while another one is down.
       assertThat(spec.path("updateStrategy").path("type").asString("")).isEqualTo("OnDelete");
@@ -141,7 +141,7 @@ class HelmChartTest {
       assertThat(terms.size()).isEqualTo(1);
       assertThat(terms.path(0).path("topologyKey").asString(""))
           .isEqualTo("kubernetes.io/hostname");
-      // Of its own group only: nine nodes fit on three machines.
+      // Anti-affinity applies only within a group, so nine nodes fit on three machines.
       assertThat(texts(terms.path(0).path("labelSelector").path("matchLabels")))
           .isEqualTo(texts(set.path("spec").path("selector").path("matchLabels")));
     }
@@ -173,7 +173,7 @@ class HelmChartTest {
       assertThat(node.path("readinessProbe").path("httpGet").path("path").asString(""))
           .isEqualTo("/readyz");
     }
-    // /readyz of a balancer asks every group: one in trouble would block access to all.
+    // A balancer's /readyz checks every group, so one unavailable group would block access to all.
     JsonNode balancer = containerOf(manifests.the("Deployment", "flotilla-balancer"));
     assertThat(balancer.path("readinessProbe").path("httpGet").path("path").asString(""))
         .isEqualTo("/reachz");
@@ -195,7 +195,8 @@ class HelmChartTest {
     for (JsonNode workload : workloads) {
       JsonNode pod = podOf(workload).path("spec");
       assertThat(pod.path("automountServiceAccountToken").asBoolean(true)).isFalse();
-      // Kubernetes' own variables FLOTILLA_… would be taken for settings.
+      // The FLOTILLA_ variables that Kubernetes injects for services would be mistaken for
+      // settings.
       assertThat(pod.path("enableServiceLinks").asBoolean(true)).isFalse();
       assertThat(pod.path("securityContext").path("runAsNonRoot").asBoolean(false)).isTrue();
       assertThat(pod.path("securityContext").path("runAsUser").asInt(0)).isEqualTo(10_001);
@@ -230,7 +231,7 @@ class HelmChartTest {
     assertThat(cluster.groups().getFirst().nodes()).containsExactly(101, 102, 103);
     Map<Integer, String> expected = new TreeMap<>();
     for (JsonNode set : manifests.ofKind("StatefulSet")) {
-      // What the start script makes of a pod's name.
+      // Derive the node id from the pod's ordinal, as the start script does.
       int base = Integer.parseInt(variable(containerOf(set), "NODE_NUMBER_BASE"));
       for (int ordinal = 0; ordinal < set.path("spec").path("replicas").asInt(0); ordinal++) {
         expected.put(

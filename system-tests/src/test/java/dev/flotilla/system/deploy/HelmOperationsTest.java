@@ -30,7 +30,7 @@ import org.junit.jupiter.api.parallel.ResourceLock;
 import picocli.CommandLine.ParseResult;
 import tools.jackson.databind.JsonNode;
 
-/** What an operator does with the chart after its installation, without a Kubernetes. */
+/** Tests operations on an installed Helm chart, without a Kubernetes cluster. */
 @EnabledOnOs(OS.LINUX)
 @ResourceLock("Helm's native library")
 class HelmOperationsTest {
@@ -43,7 +43,9 @@ class HelmOperationsTest {
     return Manifests.parse(Chart.copy(directory).render(values));
   }
 
-  /** Renders the chart with one more template, for what Helm does not print. */
+  /**
+   * Renders the chart with an extra template, to expose output that Helm does not otherwise print.
+   */
   private String renderWith(String template, String values) throws IOException {
     return Chart.copy(directory).with("templates/extra.yaml", template).render(values);
   }
@@ -302,7 +304,8 @@ class HelmOperationsTest {
   }
 
   /**
-   * The stand-in for kubectl has three pods, and a budget that holds while the file "down" exists.
+   * The fake kubectl has three pods, and a disruption budget that blocks evictions while the file
+   * "down" exists.
    */
   @Test
   void aRolloutEvictsOnlyOutdatedPodsAndStopsWhileTheBudgetRefuses() throws Exception {
@@ -341,7 +344,7 @@ class HelmOperationsTest {
     Files.createFile(directory.resolve("no-begin"));
     assertThat(steps(1)).containsExactly(unready, "begin n101");
 
-    // After a rollback, the balancers' pods have no such command.
+    // After a rollback, the CLI in the balancer pods lacks the "begin" subcommand.
     Files.writeString(directory.resolve("help"), "--rolling");
     assertThat(steps(0)).containsExactly(unready, ready);
   }

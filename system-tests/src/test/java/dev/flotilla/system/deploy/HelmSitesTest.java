@@ -17,7 +17,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** The setting {@code sites} needs a zone for every node, also for the founders. */
+/**
+ * The {@code sites} setting needs a zone for every node, including the nodes that bootstrap the
+ * cluster.
+ */
 @EnabledOnOs(OS.LINUX)
 @ResourceLock("Helm's native library")
 final class HelmSitesTest {
@@ -110,8 +113,8 @@ final class HelmSitesTest {
   }
 
   /**
-   * Only an upgrade in a real cluster looks anything up, so the test passes the installed
-   * StatefulSet itself.
+   * Helm's {@code lookup} works only against a real cluster, so the test passes in the installed
+   * StatefulSet.
    */
   @ParameterizedTest
   @CsvSource({

@@ -78,7 +78,7 @@ class HelmUpgradeTest {
     }
   }
 
-  /** Otherwise it depends on the order in which Helm renders them. */
+  /** Otherwise the result depends on the order in which Helm renders the templates. */
   @Test
   void everyTemplateCompletesTheValuesFirst() throws IOException {
     try (Stream<Path> files = Files.walk(Chart.FOLDER.resolve("templates"))) {

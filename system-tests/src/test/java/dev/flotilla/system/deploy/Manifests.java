@@ -10,7 +10,7 @@ import org.yaml.snakeyaml.constructor.SafeConstructor;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** YAML documents, read. */
+/** Parsed YAML documents, such as rendered Kubernetes manifests. */
 record Manifests(List<JsonNode> all) {
   private static final JsonMapper JSON = JsonMapper.builder().build();
 
@@ -31,7 +31,9 @@ record Manifests(List<JsonNode> all) {
   }
 
   /**
-   * @throws AssertionError when there is none, or more than one
+   * Returns the only document with this kind and name.
+   *
+   * @throws AssertionError if there is none, or more than one
    */
   JsonNode the(String kind, String name) {
     List<JsonNode> found =
@@ -46,19 +48,19 @@ record Manifests(List<JsonNode> all) {
     return document.path("metadata").path("name").asString("");
   }
 
-  /** Everything that runs pods, but for tests. */
+  /** Returns the StatefulSets and Deployments. Test pods are not included. */
   List<JsonNode> workloads() {
     List<JsonNode> workloads = new ArrayList<>(ofKind("StatefulSet"));
     workloads.addAll(ofKind("Deployment"));
     return workloads;
   }
 
-  /** The pod that a workload makes. */
+  /** Returns the workload's pod template. */
   static JsonNode podOf(JsonNode workload) {
     return workload.path("spec").path("template");
   }
 
-  /** The first container of the pod that a workload makes. */
+  /** Returns the first container of the workload's pod template. */
   static JsonNode containerOf(JsonNode workload) {
     return podOf(workload).path("spec").path("containers").path(0);
   }
@@ -73,14 +75,12 @@ record Manifests(List<JsonNode> all) {
     return "";
   }
 
-  /** A mapping of texts. */
   static Map<String, String> texts(JsonNode mapping) {
     Map<String, String> texts = new TreeMap<>();
     mapping.properties().forEach(entry -> texts.put(entry.getKey(), entry.getValue().asString("")));
     return texts;
   }
 
-  /** A list of texts. */
   static List<String> list(JsonNode node) {
     List<String> texts = new ArrayList<>();
     node.forEach(item -> texts.add(item.asString("")));

@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 
 /**
- * Writes through the balancer and remembers what was acknowledged. A write without a success is
- * repeated, with the same value, until it has one.
+ * Writes through the balancer and records the acknowledged writes. A failed write is retried with
+ * the same value until it succeeds.
  */
 final class RecordingWriter implements AutoCloseable {
   private static final Duration TIMEOUT = Duration.ofSeconds(8);
@@ -28,8 +28,10 @@ final class RecordingWriter implements AutoCloseable {
   private final Map<String, String> acknowledged = new TreeMap<>();
 
   /**
-   * @param address host:port, asked for with each request: a container that starts again is
-   *     published on another port
+   * Creates a writer.
+   *
+   * @param address supplies host:port for each request, because a restarted container is published
+   *     on a different port
    */
   RecordingWriter(Supplier<String> address) {
     this.address = address;
@@ -54,7 +56,7 @@ final class RecordingWriter implements AutoCloseable {
         .until(() -> send("GET", "/readyz", "").statusCode() == 200);
   }
 
-  /** Writes so many keys nobody wrote before, and waits until all are acknowledged. */
+  /** Writes the given number of new keys, and waits until all are acknowledged. */
   void writeMore(int keys) {
     for (int i = 0; i < keys; i++) {
       String key = "key-" + acknowledged.size();
@@ -72,7 +74,7 @@ final class RecordingWriter implements AutoCloseable {
   /**
    * Reads every acknowledged write back.
    *
-   * @return what was found in its place, by key; empty when nothing is missing
+   * @return the actual response for each key that is missing or wrong
    */
   Map<String, String> missing() {
     Map<String, String> missing = new TreeMap<>();
@@ -91,7 +93,10 @@ final class RecordingWriter implements AutoCloseable {
     return missing;
   }
 
-  /** The key's value, or that there is none. Not: try again. */
+  /**
+   * Returns whether the response is definitive (a value or "not found"), so that no retry is
+   * needed.
+   */
   private static boolean isAnswer(HttpResponse<String> response) {
     return response.statusCode() == 200 || response.statusCode() == 404;
   }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the start script tells a node. */
+/** Tests the arguments that the container's start script passes to a node. */
 @EnabledOnOs(OS.LINUX)
 class StartScriptTest {
   private static final Path SCRIPT =

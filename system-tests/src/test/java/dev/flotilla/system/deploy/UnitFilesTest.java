@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What the systemd units must say, and what they must not. */
+/** Checks the required and forbidden settings of the systemd units. */
 class UnitFilesTest {
   private static final Path UNITS = Path.of("..", "deploy", "systemd").toAbsolutePath().normalize();
   private static final String NODE = "flotilla-node@.service";
@@ -89,7 +89,7 @@ class UnitFilesTest {
     }
   }
 
-  /** Understood in every line, and of an exposure of 2.0 at most, of 10. */
+  /** systemd-analyze must accept every line and rate the exposure at most 2.0 out of 10. */
   @ParameterizedTest
   @ValueSource(strings = {"flotilla-node@n1.service", BALANCER, BACKUP})
   void systemdUnderstandsThemAndFindsThemHardened(String instance) throws Exception {
@@ -111,7 +111,7 @@ class UnitFilesTest {
     assertThat(start.toFile().setExecutable(true)).isTrue();
     Path bin = Files.createDirectories(root.resolve("usr/bin"));
     Files.copy(start, bin.resolve("systemctl"), StandardCopyOption.COPY_ATTRIBUTES);
-    // Whatever it does not understand it says, and ends with 0 all the same.
+    // verify exits with 0 even if it warns about unknown settings, so check its output.
     assertThat(analyze("verify", "--root=" + root, instance, "flotilla-restart@n1.service"))
         .isEmpty();
     assertThat(analyze("security", "--offline=true", "--threshold=20", "--root=" + root, instance))

@@ -28,8 +28,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Prints what three sites cost: the latencies in each, the pause at the loss of the first, and its
- * return over thin links. It judges no time, only that thin links cause no election.
+ * Reports measurements for three sites: the latencies in each, the outage when the first is lost,
+ * and its catch-up over low-bandwidth links. Asserts no timings, only that those links cause no
+ * election.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class SiteFiguresIT {

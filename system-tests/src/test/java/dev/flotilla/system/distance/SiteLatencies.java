@@ -20,10 +20,10 @@ import java.util.stream.IntStream;
 final class SiteLatencies {
   private static final int SAMPLES = 15;
 
-  /** Requests that stay in the site are many, so that the JVMs have compiled their code. */
+  /** Site-local requests get many samples, so that the JIT compilers warm up. */
   private static final int LOCAL_SAMPLES = 5_000;
 
-  /** So many keys are in both groups. */
+  /** The number of keys in a multi-key command, which is enough to span both groups. */
   private static final int SPREAD = 12;
 
   private SiteLatencies() {}

@@ -26,19 +26,20 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
- * Callers in every site, at its balancer's port for Redis's clients. They transfer money, audit the
- * accounts, and put and take jobs. A transfer also appends its number to the statements of both
- * accounts, which makes a history that can be judged.
+ * A workload of Redis clients in every site, each connected to its local balancer. The clients
+ * transfer money, audit the accounts, and enqueue and dequeue jobs. A transfer also appends its
+ * number to the statements of both accounts, which yields a history for the serializability
+ * checker.
  */
 final class SiteLoad implements AutoCloseable {
   private static final int ACCOUNTS = 32;
   private static final int TRANSFERS_PER_STATEMENT = 400;
 
-  /** Of each caller, in each phase of a test. */
+  /** The number of successful steps required of each caller in each phase of a test. */
   private static final int SUCCESSES = 5;
 
   private interface Step {
-    /** Returns whether it has succeeded. */
+    /** Runs the step and returns whether it succeeded. */
     boolean run(RespSocket socket) throws IOException;
   }
 
@@ -75,7 +76,8 @@ final class SiteLoad implements AutoCloseable {
               successes.addAndGet(step.run(socket) ? 1 : 0);
             }
           } catch (SocketException _) {
-            // Its site was destroyed, or the test has ended. Otherwise it shows no progress.
+            // Expected if the site was destroyed or the test has ended. Otherwise awaitProgress
+            // fails.
           } catch (IOException | RuntimeException | AssertionError e) {
             failures.add(e);
           }
@@ -96,13 +98,16 @@ final class SiteLoad implements AutoCloseable {
     return next(socket.write(command(line.split(" "))));
   }
 
-  /** Whether it is an error that a fault may cause. Any other error fails the test. */
+  /**
+   * Returns whether the reply is an error that an injected fault may cause, and records it if so.
+   * Any other error fails the test.
+   */
   private boolean isFault(String reply) {
     assertThat(reply).matches("(?s)[^-].*|-(TRYAGAIN|LOADING|TIMEOUT) .*");
     return reply.startsWith("-") && faults.add(Thread.currentThread().getName() + ": " + reply);
   }
 
-  /** The strings in an array, with an empty one for each null. */
+  /** Parses an array reply into strings, with an empty string for each null. */
   private static List<String> values(String reply) {
     return Stream.of(reply.split(" "))
         .skip(1)
@@ -217,7 +222,9 @@ final class SiteLoad implements AutoCloseable {
     return all;
   }
 
-  /** Ends the load, judges what this site then reads, and says what was seen, in a line. */
+  /**
+   * Stops the load, verifies the data as read from the given site, and returns a one-line summary.
+   */
   String finish(String site) throws IOException, InterruptedException {
     stopping = true;
     for (Caller caller : callers) {
@@ -226,7 +233,7 @@ final class SiteLoad implements AutoCloseable {
     assertThat(failures).isEmpty();
     try (RespSocket socket = cluster.redis(site)) {
       assertThat(audit(socket)).isTrue();
-      // Only a read shows a lost transfer.
+      // The checker detects a lost transfer only if its statements are read.
       for (int i = 0; i <= transfers.get() / TRANSFERS_PER_STATEMENT; i++) {
         assertThat(readStatements(socket, statements(i))).isTrue();
       }

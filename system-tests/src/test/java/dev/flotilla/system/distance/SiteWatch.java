@@ -23,7 +23,7 @@ record SiteWatch(SiteCluster cluster) {
                 ReplicaStatus::getGroupName, ReplicaStatus::getTerm, Math::max, TreeMap::new));
   }
 
-  /** By group. Each election raises one. */
+  /** Returns the highest Raft term of each group, which reveals elections. */
   Map<String, Long> terms() {
     return termsAmong(SuiteAdmin.replicas(cluster.awaitAllAnswer()).toList());
   }
@@ -43,7 +43,7 @@ record SiteWatch(SiteCluster cluster) {
             .toList());
   }
 
-  /** The sum of a metric's series at a node or a balancer, which must have one. */
+  /** Waits until the node or balancer exports the metric, and returns the sum of its series. */
   double metric(String address, String name) {
     return Awaitility.await(name + " at " + address)
         .atMost(PATIENCE)

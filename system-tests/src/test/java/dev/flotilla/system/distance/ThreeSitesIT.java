@@ -18,9 +18,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A {@link SiteLoad} goes on in three sites, with the default timings, while slots move and the
- * first site is cut off and later destroyed. {@code -Dflotilla.sites.minutes=10} prolongs the phase
- * without a fault.
+ * Runs a {@link SiteLoad} in three sites with the default timings, while slots move and the first
+ * site is partitioned and later destroyed. {@code -Dflotilla.sites.minutes=10} extends the
+ * fault-free phase.
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 final class ThreeSitesIT {
@@ -38,7 +38,8 @@ final class ThreeSitesIT {
                 SiteCluster.describe(temp, sites, EAST, CENTRAL, WEST)
                     .group("g1", "n1, n2, n3")
                     .group("g2", "n1, n2, n3")
-                    // Otherwise the leaders take a minute to come, and another to come back.
+                    // By default, leaders take a minute to move to the preferred site, and another
+                    // to return.
                     .with("placement: {min-uptime: 5s}"));
         SiteLoad load = new SiteLoad(cluster)) {
       SiteWatch watch = new SiteWatch(cluster);

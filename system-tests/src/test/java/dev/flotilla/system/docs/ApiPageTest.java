@@ -21,7 +21,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * docs/reference/routes.md says what the OpenAPI description says, which {@code OpenApiTest}
+ * Checks that docs/reference/routes.md matches the OpenAPI description, which {@code OpenApiTest}
  * compares with a running balancer. The dashboard shows the same page.
  */
 final class ApiPageTest {

@@ -14,7 +14,10 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** A type's name says which one it is, and the pages for contributors name those that exist. */
+/**
+ * Checks that Java file names are unique, and that the types named in the contributor documentation
+ * exist.
+ */
 final class CodeNamesTest {
   private static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   private static final List<String> PAGES = List.of("architecture", "hazards", "verification");

@@ -20,16 +20,14 @@ import picocli.CommandLine;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Runs {@code flotilla up} and, in the same JVM, the commands that the function {@code flotilla} of
- * manual/prelude.sh hands over. It is a process of its own only because the manual's commands name
- * files in the working directory.
+ * Runs {@code flotilla up} and, in the same JVM, the commands forwarded by the shell function
+ * {@code flotilla} in manual/prelude.sh. A separate process is needed only because the manual's
+ * commands use paths relative to the working directory.
  */
 final class CommandHost {
   private CommandHost() {}
 
-  /**
-   * @param arguments those of {@code flotilla up}
-   */
+  /** Starts the host with the command line of {@code flotilla up}. */
   public static void main(String[] arguments) throws IOException {
     InputStream test = System.in;
     Thread.ofPlatform()
@@ -37,7 +35,7 @@ final class CommandHost {
           try {
             test.transferTo(OutputStream.nullOutputStream());
           } catch (IOException e) {
-            // The test has ended all the same.
+            // Like EOF, a read error means that the test has ended.
           }
           Runtime.getRuntime().halt(0);
         });

@@ -24,9 +24,9 @@ import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.Model.PositionalParamSpec;
 
 /**
- * docs/reference/commands.md has every command and option, in the words of the help. The page's
- * introduction, the order of its sections and their examples are written by hand, and stay when it
- * is written again. {@link ManualIT} runs the examples.
+ * Checks that docs/reference/commands.md matches the help text of every command and option. The
+ * introduction, the section order and the examples are handwritten and survive regeneration. {@link
+ * ManualIT} runs the examples.
  */
 final class CommandsPageTest {
   private static final String SHARED = "Shared options";
@@ -91,7 +91,7 @@ final class CommandsPageTest {
         commands.stream()
             .flatMap(CommandsPageTest::options)
             .collect(Collectors.groupingBy(CommandsPageTest::explained, Collectors.counting()));
-    // Two options of one name would be ambiguous there, so the more common one is taken.
+    // Two shared options with the same name would be ambiguous, so keep the more common one.
     Map<String, String> byName = new LinkedHashMap<>();
     commands.stream()
         .flatMap(CommandsPageTest::options)

@@ -22,7 +22,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** docs/reference/configuration.md lists every key, and those for tuning with their defaults. */
+/**
+ * Checks that docs/reference/configuration.md lists every key, and the default of every tuning key.
+ */
 final class ConfigurationPageTest {
   private static final Path PAGE = Path.of("..", "docs/reference/configuration.md");
   private static final Pattern ROW =
@@ -42,7 +44,7 @@ final class ConfigurationPageTest {
         Object value = values == null ? null : key.getAccessor().invoke(values);
         if (value == null) {
           assertThat(Files.readString(PAGE))
-              .contains("| `" + name + "` |"); // with a default in words
+              .contains("| `" + name + "` |"); // the default is described in prose
         } else {
           expected.put(name, text(value));
         }
@@ -60,7 +62,7 @@ final class ConfigurationPageTest {
     assertThat(keys.stream().filter(key -> !page.contains("`" + key + "`"))).isEmpty();
   }
 
-  /** The variables that are no keys of the cluster file. */
+  /** Covers the environment variables that do not correspond to keys of the cluster file. */
   @Test
   void thePageNamesEveryVariableForUsers() throws IOException {
     String page = Files.readString(PAGE);

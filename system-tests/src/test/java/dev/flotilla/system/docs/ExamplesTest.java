@@ -60,7 +60,7 @@ class ExamplesTest {
     }
   }
 
-  /** How a program starts; empty for other files. */
+  /** Returns the command line that runs the file, or an empty list if the file is not a program. */
   private static List<String> command(Path file) {
     String name = file.toString();
     return switch (name.substring(name.lastIndexOf('.') + 1)) {
@@ -75,7 +75,7 @@ class ExamplesTest {
               name,
               cluster.node);
       case "sh" -> List.of("sh", name, cluster.balancer);
-      // Debian's redis-py is for Debian's Python.
+      // Debian's redis-py package is installed only for the system Python.
       case "py" ->
           file.getParent().endsWith("jobs")
               ? List.of("/usr/bin/python3", name, "redis://" + redis)
@@ -104,7 +104,7 @@ class ExamplesTest {
     return programs().stream().filter(file -> file.toString().endsWith(".mjs")).toList();
   }
 
-  /** A retry without its number would count a call twice, or find its own lock taken. */
+  /** A retry without its sequence number would count a call twice, or find its own lock taken. */
   @ParameterizedTest
   @MethodSource("nodePrograms")
   @Timeout(value = 60, unit = TimeUnit.SECONDS)
@@ -134,7 +134,10 @@ class ExamplesTest {
     }
   }
 
-  /** To other keys than those of the program's plain run. */
+  /**
+   * Forwards a request to the balancer, prefixing the key to avoid the keys of the run without a
+   * proxy.
+   */
   private static HttpResponse<byte[]> forward(HttpClient client, HttpExchange exchange)
       throws IOException {
     String path = exchange.getRequestURI().toString().replace("/v1/kv/", "/v1/kv/lossy/");

@@ -49,7 +49,10 @@ final class LinksTest {
     assertThat(checked).isGreaterThan(50);
   }
 
-  /** Alerts, error messages, help, the dashboard and the comments of installed files. */
+  /**
+   * Covers the links in alerts, error messages, help, the dashboard and the comments of installed
+   * files.
+   */
   @Test
   void everyPageThatTheProductNamesExists() throws IOException {
     List<Path> files = new ArrayList<>(filesIn(ROOT.resolve("deploy")));
@@ -67,7 +70,10 @@ final class LinksTest {
     assertThat(named).hasSizeGreaterThan(30).allMatch(LinksTest::exists);
   }
 
-  /** Users keep their alert rules, and run that release for some time. */
+  /**
+   * Old links must keep working, because users keep their alert rules and run earlier releases for
+   * some time.
+   */
   @Test
   void whatAnEarlierReleasePrintedStillLeadsSomewhere() throws IOException {
     assertThat(pathsIn(ROOT.resolve(ManualNote.FILE).resolveSibling("printed-links.txt")))

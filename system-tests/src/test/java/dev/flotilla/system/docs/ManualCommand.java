@@ -9,9 +9,9 @@ import java.util.regex.Pattern;
 /**
  * A command that the manual tells its reader to run.
  *
- * @param text as written, with its comment and further lines, and without {@code ./} before {@code
- *     flotilla}
- * @param output what the page shows below it; empty = it is not compared
+ * @param text the command as written, with its comment and continuation lines, but without {@code
+ *     ./} before {@code flotilla}
+ * @param output the output that the page shows, or empty if the output is not compared
  */
 record ManualCommand(String page, String text, String output) {
   private static final Pattern BLOCK_OR_SPAN =
@@ -31,7 +31,10 @@ record ManualCommand(String page, String text, String output) {
 
   private static final Pattern EXIT_CODE = Pattern.compile("#.*exit code (\\d+)$");
 
-  /** The commands in a page's blocks, and the whole calls of a server in its text and tables. */
+  /**
+   * Returns the commands in a page's code blocks, and the complete server requests in its inline
+   * code.
+   */
   static List<ManualCommand> of(MarkdownPage page) {
     List<ManualCommand> commands = new ArrayList<>();
     for (MatchResult found : BLOCK_OR_SPAN.matcher(page.text()).results().toList()) {
@@ -44,7 +47,7 @@ record ManualCommand(String page, String text, String output) {
     return commands;
   }
 
-  /** Where the text names a command of flotilla. These may lack arguments. */
+  /** Returns the flotilla commands mentioned in inline code, which may lack arguments. */
   static List<String> mentions(MarkdownPage page) {
     return BLOCK_OR_SPAN
         .matcher(page.text())
@@ -83,7 +86,7 @@ record ManualCommand(String page, String text, String output) {
     return commands;
   }
 
-  /** On one line, and without its comment. */
+  /** Returns the command on one line, without its comment. */
   String line() {
     return text.replace("\\\n", " ").replaceAll("\\s+#.*", "");
   }
@@ -100,7 +103,10 @@ record ManualCommand(String page, String text, String output) {
         .toList();
   }
 
-  /** 0, unless the comment ends with another. */
+  /**
+   * Returns the expected exit code, which is 0 unless the command's comment ends with "exit code
+   * N".
+   */
   int exitCode() {
     Matcher code = EXIT_CODE.matcher(text);
     return code.find() ? Integer.parseInt(code.group(1)) : 0;

@@ -40,7 +40,7 @@ final class ManualIT {
   private static final Pattern ADDRESS = Pattern.compile("127\\.0\\.0\\.1([: ])(\\d+)");
   private static final Path TRANSCRIPTS = Path.of("target", "manual");
 
-  /** Nothing but the commands changes the cluster, and a slow machine fails none of them. */
+  /** These settings prevent automatic rebalancing, and timeouts on a slow machine. */
   private static final Map<String, String> SETTINGS =
       Map.of(
           "FLOTILLA_PLACEMENT_MIN_UPTIME", "24h",

@@ -75,7 +75,10 @@ public record ManualNote(String page, String prefix, String kind, String argumen
         && (prefix.equals("*") || begins(command));
   }
 
-  /** The prefix {@code flotilla up} is not about {@code flotilla upgrade}. */
+  /**
+   * Matches the prefix at a word boundary, so that {@code flotilla up} does not match {@code
+   * flotilla upgrade}.
+   */
   private boolean begins(ManualCommand command) {
     return Pattern.compile(Pattern.quote(prefix) + "(?!(?<=\\w)\\w)")
         .matcher(command.text())

@@ -26,14 +26,17 @@ import picocli.CommandLine.ParameterException;
 
 /** Each command of the manual is run by {@link ManualIT}, or has a note that says why it is not. */
 final class ManualTest {
-  /** Of the one further cluster that {@link ManualIT} starts, in the folder {@code restored}. */
+  /**
+   * The port option of the second cluster, which {@link ManualIT} starts in the directory {@code
+   * restored}.
+   */
   static final String SECOND_PORT = "--base-port 9080";
 
   private static final Pattern PROGRAM =
       Pattern.compile(
           "(?s)((flotilla|curl|etcdctl|redis-cli|echo|printf|export|source) |\\w+=(\\S+$|\\$\\(curl )).*");
 
-  /** These would reach beyond the test's clusters and folder, or never end. */
+  /** Matches commands that would reach outside the test's clusters and directory, or never exit. */
   private static final Pattern ELSEWHERE =
       Pattern.compile(
           String.join(
@@ -59,10 +62,10 @@ final class ManualTest {
 
   private static final Pattern OPTION = Pattern.compile("(?<=[ '])--[a-z][a-z0-9-]*");
 
-  /** They say where a cluster is, which each test chooses for itself. */
+  /** Options that locate a cluster. Each test chooses its own, so they are not compared. */
   private static final Set<String> PLACES = Set.of("--cluster", "--data-dir", "--base-port");
 
-  /** The start script handles it, and not the parser. */
+  /** A command that the start script handles, so the parser does not know it. */
   private static final String REHEARSE = "rehearse";
 
   private static final CommandLine FLOTILLA = CommandTree.of(new CommandRun().terminal);
@@ -74,7 +77,10 @@ final class ManualTest {
 
   ManualTest() throws IOException {}
 
-  /** Whether a command needs nothing but the cluster of {@code flotilla up} and a folder. */
+  /**
+   * Returns whether a command needs only the cluster of {@code flotilla up} and a working
+   * directory.
+   */
   static boolean isLocal(ManualCommand command) {
     String text =
         command
@@ -191,7 +197,7 @@ final class ManualTest {
     return found;
   }
 
-  /** Maven cannot run inside its own build, so these run with one that only prints. */
+  /** Maven cannot run inside its own build, so a stub {@code mvn} prints its arguments. */
   @Test
   void theBuildCommandsNameTestsModulesAndProfilesThatExist(@TempDir Path bin) throws Exception {
     Files.writeString(bin.resolve("mvn"), "#!/bin/sh\necho \"$@\"\n").toFile().setExecutable(true);
@@ -233,7 +239,7 @@ final class ManualTest {
         .allMatch(wrong -> !errors(List.of(wrong.split(" "))).isEmpty());
   }
 
-  /** These may leave arguments out, and have a word in capitals for a value. */
+  /** Commands in prose and help text may omit arguments and use uppercase placeholders. */
   @Test
   void theParserAcceptsTheCommandsInSentencesAndInTheHelp() {
     List<String> named = new ArrayList<>();

@@ -21,7 +21,9 @@ public record MarkdownPage(Path file, String text) {
   private static final Pattern LINK = Pattern.compile("\\]\\(([^)#]*)(?:#([^)]+))?\\)");
 
   /**
-   * @param path relative to the page's folder; empty for the page itself
+   * A Markdown link.
+   *
+   * @param path relative to the page's directory; empty for the page itself
    * @param anchor empty for a link to a whole file
    */
   public record Link(String path, String anchor) {}
@@ -71,14 +73,14 @@ public record MarkdownPage(Path file, String text) {
     return file.getFileName().toString();
   }
 
-  /** What stands between a heading and the next one. */
+  /** Returns the text from the given heading up to the next one. */
   MarkdownPage section(String heading) {
     assertThat(text).contains("# " + heading + "\n");
     String rest = text.substring(text.indexOf("# " + heading + "\n"));
     return new MarkdownPage(file, rest.split("(?m)^##+ ", 2)[0]);
   }
 
-  /** As GitHub makes them from headings. */
+  /** Returns the anchors that GitHub generates from the headings. */
   public Set<String> anchors() {
     return HEADING
         .matcher(text)

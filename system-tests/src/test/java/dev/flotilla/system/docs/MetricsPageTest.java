@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class MetricsPageTest {
   private static final Pattern LABEL = Pattern.compile("([a-z_]+)=\"");
 
-  /** Set by Prometheus' own kinds of metrics. */
+  /** The labels that Prometheus histograms and summaries add. */
   private static final Set<String> BUILT_IN_LABELS = Set.of("le", "quantile");
 
   @TempDir Path temp;
@@ -52,7 +52,7 @@ final class MetricsPageTest {
       LiveScrape.addBackupTarget(config);
       LiveScrape.addQuota(config);
       LiveScrape.addSites(config);
-      // A leader shows more than a follower, and there may be none when its turn comes.
+      // Retry, because only leaders export some metrics, and a scrape may miss the leader.
       LiveScrape scrape =
           Awaitility.await("metrics of a leader")
               .atMost(Duration.ofSeconds(60))

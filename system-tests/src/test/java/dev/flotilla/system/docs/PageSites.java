@@ -24,8 +24,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Two distant sites with the files of the page on sites, in a folder for each. Only the addresses
- * are replaced. It runs the page's commands in the site that their comments name.
+ * Two distant sites, each with a directory that holds the files from the manual's page on sites.
+ * Only the addresses are replaced. Each of the page's commands runs in the site that its comment
+ * names.
  */
 final class PageSites implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(3);
@@ -44,7 +45,7 @@ final class PageSites implements AutoCloseable {
     sites = Sites.named(Sites.EAST, Sites.WEST);
   }
 
-  /** Joins the sites, and gives both these files and their certificates. */
+  /** Links the sites, and installs the given files and their certificates in both. */
   void prepare(String... files) throws IOException {
     sites.link(Sites.EAST, Sites.WEST, Duration.ofMillis(60), Sites.GIGABIT);
     // No balancer runs. With the default address, a command might find one that is not ours.
@@ -71,7 +72,7 @@ final class PageSites implements AutoCloseable {
     return directory.resolve(site).resolve(file).toString();
   }
 
-  /** Starts the file's nodes of this site, and returns at once. */
+  /** Starts the nodes that the file places in this site, without waiting for them. */
   void start(String site, String file, Map<String, String> variables) {
     List<ServerProcess> started = new ArrayList<>();
     for (ClusterConfig.Node node : config(file).nodes()) {
@@ -96,7 +97,9 @@ final class PageSites implements AutoCloseable {
     return ClusterYaml.read(Path.of(path(Sites.WEST, file)), Overrides.none());
   }
 
-  /** A command that the page does not spell out. It sees no distance, and must succeed. */
+  /**
+   * Runs a command that the page does not show, without WAN latency, and asserts that it succeeds.
+   */
   String run(String file, String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--cluster", path(Sites.WEST, file)));
@@ -150,7 +153,7 @@ final class PageSites implements AutoCloseable {
     return ran.output();
   }
 
-  /** Of the service that was started last. */
+  /** Returns the log of the most recently started service. */
   Path serviceLog() {
     return directory.resolve("service.out");
   }
@@ -167,7 +170,8 @@ final class PageSites implements AutoCloseable {
   }
 
   /**
-   * Nothing more arrives from the site, not even the end of a connection, and its disks are gone.
+   * Destroys the site's nodes and disks. The link is cut first, so that peers do not even see their
+   * connections close.
    */
   void destroy(String site) {
     sites.cut(site);

@@ -62,7 +62,7 @@ final class RedisRecipesTest {
     try (RespSocket probe = new RespSocket(new Socket(), port)) {
       Awaitility.await().atMost(PATIENCE).until(() -> probe.call("SET ready 1"), "+OK"::equals);
     }
-    // Debian's packages are for Debian's Python.
+    // Debian's Python packages are installed only for the system Python.
     Path bin = Files.createDirectory(temp.resolve("bin"));
     Files.createSymbolicLink(bin.resolve("python3"), Path.of("/usr/bin/python3"));
     Files.createSymbolicLink(

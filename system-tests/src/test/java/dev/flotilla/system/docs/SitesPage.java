@@ -5,7 +5,10 @@ import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
 
-/** The page on sites, whose cluster files begin with their names. */
+/**
+ * The manual's page on sites. Each cluster file on the page starts with a comment that gives its
+ * name.
+ */
 record SitesPage(MarkdownPage page) {
   private static final Pattern FILE = Pattern.compile("(?ms)^```yaml\n# (\\S+)\n(.*?)^```$");
 

@@ -10,18 +10,18 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.stream.IntStream;
 
-/** Each writer raises several counters in one transaction, again and again. */
+/** Writers that each repeatedly increment several counters in one transaction. */
 final class TransactionWriters implements AutoCloseable {
   private static final int WRITERS = 4;
 
-  /** So many that a writer has some in each group. */
+  /** Enough counters that each writer has some in every group. */
   private static final int COUNTERS = 8;
 
   private final FlotillaClient client;
   private final AtomicLongArray acknowledged = new AtomicLongArray(WRITERS);
   private final List<Thread> threads;
 
-  /** Closes the client at its end. */
+  /** Starts the writers and takes ownership of the client. */
   TransactionWriters(FlotillaClient client) {
     this.client = client;
     threads =
@@ -50,7 +50,7 @@ final class TransactionWriters implements AutoCloseable {
     return IntStream.range(0, WRITERS).mapToObj(acknowledged::get).toList();
   }
 
-  /** Waits until each writer has got some more answers. */
+  /** Waits until each writer has more than ten further acknowledgements. */
   void awaitMore() {
     List<Long> before = acknowledged();
     await("more writes")
@@ -59,7 +59,10 @@ final class TransactionWriters implements AutoCloseable {
             IntStream.range(0, WRITERS).allMatch(i -> acknowledged.get(i) > before.get(i) + 10));
   }
 
-  /** No transaction is there in part, and each writer has at least so many. */
+  /**
+   * Asserts that no transaction was partially applied, and that each writer's counters have at
+   * least the given value.
+   */
   void assertKept(FlotillaClient reader, List<Long> atLeast) {
     for (int writer = 0; writer < WRITERS; writer++) {
       List<Long> values =
@@ -71,7 +74,7 @@ final class TransactionWriters implements AutoCloseable {
     }
   }
 
-  /** Ends the writers, so that none repeats its last write in the recovered cluster. */
+  /** Stops the writers, so that none retries its last write against the recovered cluster. */
   @Override
   public void close() {
     client.close();

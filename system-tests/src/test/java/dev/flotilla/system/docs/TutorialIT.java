@@ -65,7 +65,7 @@ final class TutorialIT {
     }
   }
 
-  /** It ends at the first step with another exit code than the page's. */
+  /** Builds a script that exits at the first step whose exit code differs from the page's. */
   private static String script(List<ManualCommand> steps) {
     int base = FreePorts.base();
     Map<String, Integer> ports =

@@ -26,8 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Follows both ways for two sites in docs/operate/sites.md, with its files and commands. The first
- * site is destroyed in the middle of transactions, and returns with empty disks.
+ * Follows both two-site setups in docs/operate/sites.md, with that page's files and commands. The
+ * first site is destroyed while transactions run, and returns with empty disks.
  */
 final class TwoSitesIT {
   private static final String BOTH = "both.yaml";
@@ -104,7 +104,7 @@ final class TwoSitesIT {
   @Test
   void theArchiveInTheSecondSiteRestoresItsNewestCut() throws Exception {
     sites.prepare(IN_EAST, IN_WEST);
-    // As the Helm chart gives founders their zone.
+    // Sets the initial nodes' zone through the environment, as the Helm chart does.
     sites.start(EAST, IN_EAST, Map.of("FLOTILLA_NODE_ZONE", "rack-a"));
     sites.start(WEST, IN_WEST, Map.of());
     sites.run(IN_EAST, "init", "--timeout", "3m");

@@ -1,4 +1,4 @@
-/** Keeps what the documents say about the code true. */
+/** Tests that the documentation matches the code. */
 @NullMarked
 package dev.flotilla.system.docs;
 

@@ -7,17 +7,16 @@ import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.interactions.Actions;
 
 /**
- * What of the Web Content Accessibility Guidelines 2.2 a program can check: the contrast of text
- * (1.4.3, level AA), and that the Tab key reaches every control (2.1.1) and shows where it is
- * (2.4.7).
+ * Automated checks of the Web Content Accessibility Guidelines 2.2: text contrast (1.4.3, level
+ * AA), keyboard access to every control (2.1.1), and visible focus (2.4.7).
  */
 final class Accessibility {
   /** More presses of Tab than there are controls on the page. */
   private static final int MAX_STOPS = 500;
 
   /**
-   * Colours as the browser blends them: of the text over the backgrounds behind it. Disabled
-   * controls are exempt, as the guidelines say; so is what nobody sees.
+   * A script that finds low-contrast text, blending its colour over its backgrounds as the browser
+   * does. Skips invisible text, and disabled controls, which the guidelines exempt.
    */
   private static final String TOO_FAINT =
       """
@@ -79,7 +78,10 @@ final class Accessibility {
       return shown ? '' : 'no sign of focus on ' + at.outerHTML.slice(0, 120);
       """;
 
-  /** A warning that appears during the walk brings buttons to a place that Tab has passed. */
+  /**
+   * A script that lists the controls before tabbing starts, because a later warning may add buttons
+   * where the focus has already passed.
+   */
   private static final String NOTE_CONTROLS =
       """
       window.controls = [...document.querySelectorAll('button, input, textarea, select, a[href], summary')]
@@ -102,14 +104,12 @@ final class Accessibility {
 
   private Accessibility() {}
 
-  /** Text with less contrast to what is behind it than 4.5, or 3 where it is large. */
+  /** Returns the texts with a contrast ratio below 4.5, or below 3 for large text. */
   static List<String> tooFaint(ChromeDriver browser) {
     return texts(browser.executeScript(TOO_FAINT));
   }
 
-  /**
-   * Controls that Tab, pressed from the top on, does not reach, or does not show to have reached.
-   */
+  /** Returns the controls that Tab does not reach, or that show no focus indicator. */
   static List<String> notForKeyboards(ChromeDriver browser) {
     List<String> found = new ArrayList<>();
     browser.executeScript(NOTE_CONTROLS);

@@ -22,8 +22,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A cluster in the background, by the commands alone: started, watched, its leader cut off and let
- * back, stopped, and started again.
+ * Drives a background cluster with CLI commands only: starts it, follows its log, partitions and
+ * reconnects its leader, stops it and restarts it.
  */
 class BackgroundIT {
   private static final JsonMapper JSON = JsonMapper.builder().build();
@@ -111,7 +111,10 @@ class BackgroundIT {
         .until(this::leader, name -> !name.isEmpty() && !name.equals(former));
   }
 
-  /** Who leads g1 in the highest term, by what status prints; empty when nobody says so. */
+  /**
+   * Returns the leader of g1 with the highest term in the output of {@code status}, or "" if there
+   * is none.
+   */
   private String leader() throws IOException, InterruptedException {
     JsonNode nodes = JSON.readTree(flotilla("status", "-o", "json").output()).path("nodes");
     String leader = "";

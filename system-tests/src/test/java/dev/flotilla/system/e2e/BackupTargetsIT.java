@@ -32,7 +32,10 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What only processes show of targets: variables, signals, and a service that keeps running. */
+/**
+ * Tests the aspects of backup targets that need real processes: environment variables, signals and
+ * the long-running service.
+ */
 final class BackupTargetsIT {
   private static final Duration PATIENCE = Duration.ofSeconds(90);
   private static final Path COMPANY =
@@ -143,7 +146,7 @@ final class BackupTargetsIT {
   void anEmptiedBucketIsAnOutage() throws Exception {
     Process service = startService("BUCKET --no-encryption");
     Map<String, byte[]> saved = new HashMap<>();
-    // Before a put, so that no other put is under way.
+    // Empty the bucket just before a PUT, when no other PUT is in progress.
     s3.fault =
         request -> {
           if (request.action().equals("PUT") && request.key().contains("/log/")) {
@@ -209,7 +212,10 @@ final class BackupTargetsIT {
     assertThat(run("backup verify BUCKET")).contains("Intact: 2 backups");
   }
 
-  /** Returns when the command has decrypted data in the folder, and waits for more. */
+  /**
+   * Starts the command and returns once it has written decrypted data to the directory and is
+   * blocked on a download.
+   */
   private Process beginAndStall(String command, Path work) throws Exception {
     CountDownLatch stalled = new CountDownLatch(1);
     s3.fault =

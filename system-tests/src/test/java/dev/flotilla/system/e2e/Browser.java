@@ -9,7 +9,7 @@ import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.chrome.ChromeDriverService;
 import org.openqa.selenium.chrome.ChromeOptions;
 
-/** Debian's Chromium, without a window. */
+/** Debian's Chromium in headless mode. */
 public final class Browser {
   static final Path PICTURES = Path.of("target", "screenshots");
 
@@ -18,7 +18,7 @@ public final class Browser {
 
   private Browser() {}
 
-  /** Skips the test if there is none. */
+  /** Opens the browser, or skips the test if Chromium is not installed. */
   public static ChromeDriver open() throws IOException {
     assumeTrue(
         Files.isExecutable(BROWSER) && Files.isExecutable(DRIVER),
@@ -27,7 +27,7 @@ public final class Browser {
     ChromeOptions options = new ChromeOptions();
     options.setBinary(BROWSER.toString());
     options.addArguments(
-        // A picture in the middle of a change of colours shows neither.
+        // Disable animations, so that no screenshot catches a color transition.
         "--force-prefers-reduced-motion",
         "--headless=new",
         "--no-sandbox",

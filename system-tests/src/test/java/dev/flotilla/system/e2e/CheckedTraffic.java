@@ -15,9 +15,9 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Predicate;
 
 /**
- * Clients that write and read without pause, each its own few keys, and hold every answer against
- * what they know: a write must succeed within the deadline, a read must give what was written last.
- * Times are kept by phase, so that one can be held against another.
+ * Clients that continuously write and read disjoint keys and verify every response: a write must
+ * succeed within the deadline, and a read must return the last value written. Latencies are
+ * recorded per phase for comparison.
  */
 final class CheckedTraffic implements AutoCloseable {
   private static final int KEYS_PER_CLIENT = 64;
@@ -66,7 +66,7 @@ final class CheckedTraffic implements AutoCloseable {
 
   private record Failure(String phase, long afterMillis, String problem) {}
 
-  /** Something that says what went wrong, or nothing. */
+  /** An operation that returns a description of its failure, or an empty string on success. */
   private interface Step {
     String take() throws IOException;
   }
@@ -109,7 +109,7 @@ final class CheckedTraffic implements AutoCloseable {
     assertThat(failures).noneMatch(failure -> phases.test(failure.phase()));
   }
 
-  /** Reads everything back, through a balancer that may be another one by now. */
+  /** Reads all keys back through the given balancer, which need not be the original one. */
   void assertNothingIsLost(String through) throws IOException {
     Map<String, String> read = new HashMap<>();
     Map<String, String> expected = new HashMap<>();
@@ -125,10 +125,10 @@ final class CheckedTraffic implements AutoCloseable {
   }
 
   /**
-   * A line for each phase, and one for some of them together.
+   * Formats a latency table with one row per phase and a summary row.
    *
-   * @param together what the phases that are summed up have in common
-   * @param summed the phases of that line
+   * @param together the title of the summary row
+   * @param summed selects the phases of the summary row
    */
   String table(String together, Predicate<String> summed) {
     StringBuilder table = new StringBuilder();

@@ -24,7 +24,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What only the real script and real processes show: signals, the environment, the streams. */
+/**
+ * Tests CLI behaviour that needs the real script and real processes: signals, the environment and
+ * the standard streams.
+ */
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 class CommandProcessIT {
   private static final Duration WAIT = Duration.ofSeconds(90);
@@ -58,7 +61,7 @@ class CommandProcessIT {
     started.forEach(ProcessHandle::destroyForcibly);
   }
 
-  /** In a process group of its own, as a shell would start it. */
+  /** Prepares a command that runs in a separate process group, as if started by a shell. */
   private static ProcessBuilder flotilla(String command, String... arguments) {
     List<String> line =
         new ArrayList<>(List.of("setsid", "env", "--default-signal", SCRIPT, command));
@@ -166,7 +169,7 @@ class CommandProcessIT {
   void standardOutputHasOnlyTheResult() throws Exception {
     client.put("result", "1");
     ProcessBuilder builder = flotilla("export", "result");
-    // Both make a library or the JVM print to its standard output.
+    // Each option makes a library or the JVM print to standard output.
     builder.environment().put("FLOTILLA_JAVA_OPTS", "-Dlogback.debug=true -XX:+UseLargePages");
 
     assertThat(output(begin(builder))).matches("\\{\"key\":\"result\".*\\}\n");

@@ -19,11 +19,12 @@ import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
 /**
- * Data that takes several records: accounts that transactions change together, and sorted sets that
- * are larger than a page of a move. One writer changes them, so their content is known exactly.
+ * Data that spans several records: accounts that transactions change together, and sorted sets that
+ * exceed one page of a slot migration. There is a single writer, so the expected content is known
+ * exactly.
  */
 final class CompoundData {
-  /** So many that most moves take an account with them. */
+  /** Enough accounts that most slot migrations include one. */
   private static final int ACCOUNTS = 256;
 
   private static final int SETS = 4;
@@ -35,7 +36,7 @@ final class CompoundData {
   private final SplittableRandom random = new SplittableRandom(1);
   private final long[] balances = new long[ACCOUNTS];
 
-  /** Each set has the members from 0 up to this one. */
+  /** The size of each sorted set, whose members are numbered from 0. */
   private int members;
 
   CompoundData(FlotillaClient client, int redisPort) throws IOException {
@@ -135,7 +136,10 @@ final class CompoundData {
     }
   }
 
-  /** Repeats a command that a held move or a lost leader has delayed. None does harm twice. */
+  /**
+   * Sends a command, retrying if a stalled slot migration or a failover delays it. All commands
+   * used here are idempotent.
+   */
   private static String call(RespSocket redis, String... words) {
     return Awaitility.await(words[0])
         .atMost(Duration.ofMinutes(2))

@@ -11,7 +11,9 @@ import java.util.stream.Stream;
  * arrived before its call.
  */
 final class CounterHistory {
-  /** The newest that any answer had shown when a call began. */
+  /**
+   * The newest state that any response had shown when a call began: a lower bound for its result.
+   */
   record Floor(long sum, long revision) {}
 
   private static final class Counter {

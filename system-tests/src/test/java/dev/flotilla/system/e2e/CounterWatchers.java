@@ -24,7 +24,10 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 import tools.jackson.databind.JsonNode;
 
-/** Watches counters, in Java and over HTTP. Each watcher must see every sum of each, in order. */
+/**
+ * Watches counters with the Java client and over HTTP. Each watcher must see every value of every
+ * counter, in order.
+ */
 final class CounterWatchers implements AutoCloseable {
   static final String PREFIX = "count/";
 
@@ -36,7 +39,9 @@ final class CounterWatchers implements AutoCloseable {
   private volatile boolean watching = true;
 
   /**
-   * @param sums of the counters, while nobody writes
+   * Starts the watchers. No writes may be in progress.
+   *
+   * @param sums the current values of the counters
    */
   CounterWatchers(FlotillaClient client, String balancer, long[] sums) throws Exception {
     ShardedWatch watch = client.watch(PREFIX);

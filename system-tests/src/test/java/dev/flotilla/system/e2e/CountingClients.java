@@ -24,11 +24,11 @@ import org.awaitility.Awaitility;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Clients that count, read and list without pause, half of them over HTTP and half in Java. Every
- * answer is checked, and every request must succeed.
+ * Clients that continuously increment counters, read them and list keys, half over HTTP and half
+ * with the Java client. Every response is checked, and every request must succeed.
  */
 final class CountingClients implements AutoCloseable {
-  /** So many that most moves take a counter with them. */
+  /** Enough counters that most slot moves include one. */
   static final int COUNTERS = 2_048;
 
   private static final int TIMEOUT_MILLIS = 30_000;
@@ -44,8 +44,10 @@ final class CountingClients implements AutoCloseable {
   private volatile boolean running = true;
 
   /**
-   * @param outage whether the cluster will be down for a while. Clients then repeat a request that
-   *     failed, under its first number
+   * Starts the clients.
+   *
+   * @param outage whether the cluster will be down for a while. Clients then retry a failed request
+   *     with its original sequence number
    */
   CountingClients(
       int count,
@@ -71,7 +73,9 @@ final class CountingClients implements AutoCloseable {
     private final PlainHttp http = new PlainHttp(balancer);
     private final boolean overHttp;
 
-    /** Others leave the numbering to the balancer or the client. */
+    /**
+     * Whether this worker assigns sequence numbers, instead of the balancer or the client library.
+     */
     private final boolean numbersItsWrites;
 
     private long seq;
@@ -207,7 +211,7 @@ final class CountingClients implements AutoCloseable {
     assertThat(failures).as("failed among %d requests", requests()).isEmpty();
   }
 
-  /** Waits for the answers that are outstanding. */
+  /** Stops the clients, waits for outstanding responses and asserts that no request failed. */
   void finish() throws InterruptedException {
     close();
     for (Thread thread : threads) {

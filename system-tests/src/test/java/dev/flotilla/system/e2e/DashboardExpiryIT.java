@@ -70,7 +70,8 @@ final class DashboardExpiryIT {
       overwrite(browser);
       softly.assertThat(timeLeft(browser)).as("overwritten").isGreaterThan(HOUR);
 
-      // By this clock the key has expired, so what is left of its old time would end it at once.
+      // By the shifted browser clock the key has expired, so reusing its remaining TTL would expire
+      // it immediately.
       open(browser, cluster);
       browser.executeScript("const now = Date.now; Date.now = () => now() + 2 * 86_400_000");
       send(browser, "DELETE", "");
@@ -103,14 +104,14 @@ final class DashboardExpiryIT {
     awaitResult(browser, ": revision");
   }
 
-  /** As an application would, past the editor. */
+  /** Changes the key through the HTTP API, bypassing the editor. */
   private static void send(ChromeDriver browser, String method, String query) {
     String script =
         "return fetch('/v1/kv/session' + arguments[1], {method: arguments[0]}).then((r) => r.ok)";
     assertThat(browser.executeScript(script, method, query)).isEqualTo(true);
   }
 
-  /** Zero if the key is absent or does not expire. */
+  /** Returns the key's remaining TTL, or zero if the key is absent or does not expire. */
   private static Duration timeLeft(ChromeDriver browser) {
     String script =
         """

@@ -36,9 +36,9 @@ import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
 /**
- * The dashboard in a real browser in front of a real cluster: a leader is killed from the page, and
- * the page shows the new one. Its states are kept as pictures in {@code target/screenshots}. The
- * tests follow one another, as a person would go.
+ * Tests the dashboard in a real browser against a real cluster, for example by killing a leader
+ * from the page. Screenshots are saved in {@code target/screenshots}. The tests run in order, like
+ * one user session.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
@@ -94,7 +94,7 @@ final class DashboardIT {
         try {
           visit.accept(i);
         } catch (RuntimeException e) {
-          // A group has no leader at the moment; that is what is being looked at.
+          // Expected: the tests deliberately leave groups without a leader.
         }
       }
     }
@@ -136,7 +136,10 @@ final class DashboardIT {
         .until(driver -> condition.getAsBoolean());
   }
 
-  /** Slow disks of the machine that runs this are no matter. */
+  /**
+   * Returns whether the page shows a healthy cluster, ignoring warnings about the test machine's
+   * slow disks.
+   */
   private static boolean isWell() {
     return find("verdict").getText().startsWith("Every group takes writes")
         && !find("findings").getText().contains("start n");
@@ -156,7 +159,10 @@ final class DashboardIT {
     return value == null ? "" : value;
   }
 
-  /** Not by the mouse: a finding that appears above the groups moves everything below it. */
+  /**
+   * Clicks through JavaScript. A mouse click could miss, because a new finding shifts everything
+   * below it.
+   */
   private static void click(WebElement control) {
     browser.executeScript("arguments[0].click()", control);
   }
@@ -188,8 +194,7 @@ final class DashboardIT {
     window.picture("1-healthy-expanded");
     window.open("overview");
     await(() -> browser.findElements(By.cssSelector("#chart-rate canvas")).size() == 1);
-    // Half a minute of charts would be nicer to look at; a few points are enough to see that they
-    // draw.
+    // A few points are enough to show that the charts render.
     await(() -> chartPoints() >= 6);
     try {
       String hot = "Slot " + Slots.of(bytes("popular")) + " is hot";
@@ -314,7 +319,7 @@ final class DashboardIT {
     openGroups();
     for (String page : DashboardWindow.PAGES) {
       window.open(page);
-      // A notice that goes away while the names are read takes its button along: then read again.
+      // Retries if a notice and its button disappear while the names are read.
       List<String> nameless =
           new WebDriverWait(browser, TIMEOUT)
               .ignoring(StaleElementReferenceException.class)
@@ -392,7 +397,10 @@ final class DashboardIT {
     await(() -> find("backup").getText().matches("\\d+ .* old"));
   }
 
-  /** States that this cluster never has. They are drawn and read before the next real snapshot. */
+  /**
+   * Renders made-up states that this cluster never reaches, and reads the page before the next real
+   * update.
+   */
   @Test
   @Order(2)
   void aDegradedNodeARunningStepAndALateBackupAreShown() {
@@ -452,7 +460,7 @@ final class DashboardIT {
     window.open("groups");
     await(() -> {
       click(browser.findElement(By.cssSelector("[data-testid=finding] .finding-do > button")));
-      return true; // unless the findings were drawn anew meanwhile
+      return true; // retried if the findings were re-rendered meanwhile
     });
     await(() -> find("runbook-dialog").getText().contains("Clients get 503 NO_LEADER"));
     window.picture("3-runbook");
@@ -539,7 +547,7 @@ final class DashboardIT {
     long slotsBefore = slotsOf("g1");
     HttpApi operator = new HttpApi(URI.create("http://" + cluster.balancer()), TIMEOUT);
     for (int group = 4; group <= 30; group++) {
-      // Founding so many groups may keep nodes from answering in time. An order is safe to repeat.
+      // Bootstrapping so many groups may cause timeouts. The request is idempotent.
       Map<String, String> order = Map.of("name", "g" + group);
       Awaitility.await()
           .pollDelay(Duration.ZERO)

@@ -14,7 +14,10 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class DashboardLinksIT {
-  /** A browser keeps left pages for its back button, and allows six connections per server. */
+  /**
+   * A browser keeps previous pages in its back/forward cache, and allows only six connections per
+   * server.
+   */
   @Test
   void pagesThatWereLeftHoldNoConnection(@TempDir Path directory) throws Exception {
     ChromeDriver browser = Browser.open();

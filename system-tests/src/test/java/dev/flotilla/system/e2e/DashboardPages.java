@@ -17,7 +17,7 @@ import org.openqa.selenium.WindowType;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
-/** The steps of {@link DashboardIT} through what the dashboard only lists. */
+/** The steps of {@link DashboardIT} that check the dashboard's read-only pages. */
 record DashboardPages(ChromeDriver browser, String balancer) {
   private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String MARKUP = "<img src=x onerror=alert(1)>";
@@ -59,7 +59,7 @@ record DashboardPages(ChromeDriver browser, String balancer) {
     admin
         .post("/api/access", Map.of("action", "add-user", "user", "ann", "role", "shop"))
         .orFail("");
-    // For the tests of the keyboard and a narrow window.
+    // Leave the key list open for the keyboard and narrow-window tests.
     press("[data-view=keys]", "Page 1 has 25 keys");
     window().open("access");
     assertThat(window().rows("#roles-table tr")).contains("shop|–|" + MARKUP + "*|–|–");
@@ -68,7 +68,10 @@ record DashboardPages(ChromeDriver browser, String balancer) {
     window().picture("7-users");
   }
 
-  /** Returns the rows, with a bar between their cells, once the panel's note has this text. */
+  /**
+   * Clicks a control, waits until the panel's note contains the given text, and returns the table's
+   * rows with cells separated by "|".
+   */
   private List<String> press(String control, String note) {
     window().click(control);
     new WebDriverWait(browser, TIMEOUT, Duration.ofMillis(50))
@@ -81,7 +84,7 @@ record DashboardPages(ChromeDriver browser, String balancer) {
     return browser.findElement(By.id("keyspace-note")).getText();
   }
 
-  /** In another tab, so that the dashboard stays as it is. */
+  /** Checks the API page in a new tab, leaving the dashboard's tab unchanged. */
   void checkApi() throws IOException {
     String dashboard = browser.getWindowHandle();
     String address = browser.findElement(By.linkText("API")).getDomProperty("href");
@@ -110,7 +113,10 @@ record DashboardPages(ChromeDriver browser, String balancer) {
     }
   }
 
-  /** The charts begin with their first value, until they have more than the chosen range. */
+  /**
+   * Checks that a chart starts at its first sample until its samples span more than the selected
+   * range.
+   */
   void checkRangeOfCharts() {
     window().open("overview");
     window().click("[data-seconds='1800']");

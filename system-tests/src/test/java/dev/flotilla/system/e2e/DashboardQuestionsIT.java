@@ -15,7 +15,10 @@ import org.openqa.selenium.support.ui.WebDriverWait;
 
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class DashboardQuestionsIT {
-  /** The actions on a state that the test changes. Its group and nodes are not the cluster's. */
+  /**
+   * A script that runs the dashboard's actions on fake state that the test can change. Its group
+   * and nodes do not exist in the cluster.
+   */
   private static final String ACTIONS =
       """
       return import('/ui/actions.js').then(({ Actions }) => {
@@ -47,7 +50,7 @@ final class DashboardQuestionsIT {
     }
   }
 
-  /** Returns the next question, or else the answer. */
+  /** Confirms the dialog and returns the text of the next dialog, or of the result toast. */
   private static String confirm(ChromeDriver browser) {
     new DashboardWindow(browser).click("#confirm-ok");
     return new WebDriverWait(browser, Duration.ofMinutes(1), Duration.ofMillis(50))

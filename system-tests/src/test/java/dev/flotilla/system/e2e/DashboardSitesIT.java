@@ -100,7 +100,9 @@ final class DashboardSitesIT {
     window.picture("sites-narrow");
   }
 
-  /** A site that is away, nodes without a zone, and a name that is markup. */
+  /**
+   * Checks the display of an unreachable site, nodes without a zone, and a name that contains HTML.
+   */
   private void checkRareStates() {
     Object shown =
         browser.executeScript(
@@ -131,7 +133,7 @@ final class DashboardSitesIT {
             "Losing b or c stops groups");
   }
 
-  /** The zone of each node in the table, and its headings with a colon. */
+  /** Returns the zone of each row in the node table, with a colon after heading rows. */
   private List<String> zones() {
     return window.rows("#node-rows tr").stream()
         .map(row -> row.contains("|") ? row.split("\\|", -1)[1] : row + ":")

@@ -167,7 +167,9 @@ final class DashboardTourIT {
   }
 
   /**
-   * @param texts what each page must show
+   * Visits every page at each width and in each theme.
+   *
+   * @param texts the text that each page must show
    */
   private static void tour(String user, Map<String, String> texts) throws IOException {
     SoftAssertions softly = new SoftAssertions();
@@ -382,7 +384,10 @@ final class DashboardTourIT {
     soon(() -> assertThat(browser.getCurrentUrl()).isEqualTo(balancer + "/ui/etcd"));
   }
 
-  /** Against a list that ends its pages early, as one does that meets many expired keys. */
+  /**
+   * Uses a fake listing that returns short pages, as a real one does when it skips many expired
+   * keys.
+   */
   @Test
   @Order(7)
   void foldingSkipsLargeFoldersAndCrossesTheGapsOfRights() {

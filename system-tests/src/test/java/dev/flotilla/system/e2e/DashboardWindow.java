@@ -14,7 +14,7 @@ import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.logging.LogEntry;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
-/** What the tests of the dashboard do with its window. */
+/** Browser actions shared by the dashboard tests. */
 public record DashboardWindow(ChromeDriver browser) {
   public static final List<String> PAGES =
       List.of(
@@ -52,7 +52,7 @@ public record DashboardWindow(ChromeDriver browser) {
         .until(_ -> browser.executeScript(script));
   }
 
-  /** Not by the mouse: a finding that appears moves everything below it. */
+  /** Clicks by script, not by mouse, because a health finding may appear and shift the layout. */
   void click(String selector) {
     browser.executeScript("document.querySelector(arguments[0]).click()", selector);
   }
@@ -69,7 +69,10 @@ public record DashboardWindow(ChromeDriver browser) {
     return ((List<?>) rows).stream().map(String::valueOf).toList();
   }
 
-  /** A window of the browser is at least 500 wide, a phone is not. */
+  /**
+   * Emulates the size, because a browser window is at least 500 pixels wide and phones are
+   * narrower.
+   */
   void resize(int width, int height) {
     browser.executeCdpCommand(
         "Emulation.setDeviceMetricsOverride",
@@ -95,8 +98,8 @@ public record DashboardWindow(ChromeDriver browser) {
   }
 
   /**
-   * The pixels that the window has left below the overview. A finding, such as a slow disk of this
-   * machine, takes room of its own, which is not counted.
+   * Returns the free pixels below the overview. Health findings, such as a slow disk on the test
+   * machine, are hidden for the measurement.
    */
   long roomBelowOverview() {
     return (Long)
@@ -110,7 +113,7 @@ public record DashboardWindow(ChromeDriver browser) {
             """);
   }
 
-  /** What the browser's console has got since the last call: a refused script, an exception. */
+  /** Returns the console errors since the last call, such as blocked scripts and exceptions. */
   public List<String> logErrors() {
     return browser.manage().logs().get("browser").getAll().stream()
         .filter(entry -> entry.getLevel().intValue() >= Level.SEVERE.intValue())

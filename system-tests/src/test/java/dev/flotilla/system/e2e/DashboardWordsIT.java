@@ -66,7 +66,10 @@ final class DashboardWordsIT {
     }
   }
 
-  /** States that this cluster never has. They are drawn and read before the next real snapshot. */
+  /**
+   * Injects node states that this cluster never has. The script renders and reads them before the
+   * next real snapshot arrives.
+   */
   private static void aSilentNodeIsDownAndATroubledOneHasNoScore(ChromeDriver browser) {
     Object shown =
         browser.executeScript(

@@ -17,9 +17,12 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** What a server's class path holds, and that the programs of a checkout start without it. */
+/**
+ * Checks the libraries on a server's class path, and that a checkout's other programs start without
+ * being on it.
+ */
 class DistributionIT {
-  /** What the names of the jars begin with. Every new library needs a reason. */
+  /** The allowed prefixes of jar names. Every new library needs a justification. */
   private static final List<String> ALLOWED =
       List.of(
           "HdrHistogram",
@@ -145,7 +148,10 @@ class DistributionIT {
         .doesNotHaveDuplicates();
   }
 
-  /** The list above has neither, so they are on the class path of no server and no command. */
+  /**
+   * {@link #ALLOWED} has neither library, so they are not on the class path of servers or CLI
+   * commands.
+   */
   @Test
   void s3AndEncryptionAreInAFolderOfTheirOwn() throws IOException {
     List<String> jars;

@@ -26,7 +26,6 @@ public final class FormClient implements AutoCloseable {
     uri = URI.create(SuiteSecurity.url(balancer) + "/request");
   }
 
-  /** A whole answer. */
   public record Answer(int status, String body, String group, long term) {
     public boolean isSuccess() {
       return status == 200 && body.contains("\"error_code\":\"SUCCESS\"");

@@ -19,9 +19,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Callers that want more from a balancer than it has: 20 read batches of 150 large values, 20 more
- * take 1 KB of such a batch a second, and 100 uploads stop after their first byte. Half of each
- * kind have the address of all other clients of this machine, half have one of their own.
+ * Callers that overload a balancer: 20 read batches of 150 large values, 20 more read such batches
+ * at 1 KB per second, and 100 uploads stall after their first byte. Half of each kind share their
+ * source address with the other local clients, and half use a separate one.
  */
 final class GreedyCallers implements AutoCloseable {
   private static final int READERS = 20;
@@ -163,12 +163,11 @@ final class GreedyCallers implements AutoCloseable {
         }
         close(socket);
       } catch (IOException e) {
-        // The balancer may disconnect whom it likes of these.
+        // The balancer may disconnect any of these readers.
       }
     }
   }
 
-  /** What the readers have read. */
   long readBytes() {
     return readBytes.get();
   }

@@ -41,7 +41,9 @@ class GreedyCallersIT {
 
   private static final int MIN_OPERATIONS = 2_000;
 
-  /** More than the balancer's memory for requests, so that it must have been given back. */
+  /**
+   * Exceeds the balancer's request memory, so reading this much proves that the memory is released.
+   */
   private static final long MIN_READ_BYTES = 128L << 20;
 
   /** docs/operate/deploy.md: memory for a node or a balancer. */

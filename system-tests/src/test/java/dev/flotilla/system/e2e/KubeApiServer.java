@@ -43,7 +43,9 @@ final class KubeApiServer implements AutoCloseable {
   private HttpClient http;
 
   /**
-   * @param etcd {@code host:port} for everything but events
+   * Writes the server's key and token files.
+   *
+   * @param etcd the {@code host:port} of the store for everything except events
    */
   KubeApiServer(Path program, Path folder, String etcd, String events)
       throws IOException, GeneralSecurityException {
@@ -78,7 +80,7 @@ final class KubeApiServer implements AutoCloseable {
     }
   }
 
-  /** Starts it and waits until it is ready, which includes having read all objects. */
+  /** Starts the server and waits until it is ready, which includes having read all objects. */
   void start() throws IOException {
     Path log = folder.resolve("log");
     process =
@@ -118,7 +120,7 @@ final class KubeApiServer implements AutoCloseable {
     }
   }
 
-  /** Trusts only the certificate that the server has made for itself. */
+  /** Returns a client that trusts only the server's self-signed certificate. */
   private synchronized HttpClient http() throws IOException, GeneralSecurityException {
     if (http == null) {
       KeyStore trusted = KeyStore.getInstance(KeyStore.getDefaultType());
@@ -161,7 +163,7 @@ final class KubeApiServer implements AutoCloseable {
     return JSON.readTree(response.body());
   }
 
-  /** The events of a watch, as they come. Close the stream. */
+  /** Streams the events of a watch. The caller must close the stream. */
   Stream<JsonNode> watch(String path)
       throws IOException, GeneralSecurityException, InterruptedException {
     return http()

@@ -40,14 +40,14 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The real kube-apiserver on this cluster, with its events in a second group: through the death of
- * the leader, and through its own restart with lists larger than one answer may be.
+ * Runs a real kube-apiserver on the cluster, with Kubernetes events in a second group. The server
+ * must survive a leader crash, and a restart with lists that exceed the maximum response size.
  *
- * <p>{@code -Dflotilla.kubernetes.pods=150000} tries the largest cluster that Kubernetes supports.
+ * <p>{@code -Dflotilla.kubernetes.pods=150000} tests the largest cluster that Kubernetes supports.
  */
 @Timeout(value = 20, unit = TimeUnit.MINUTES)
 class KubernetesIT {
-  /** The default is more than the page of 10,000 in which the server reads at its start. */
+  /** The default exceeds the page size of 10,000 that the API server uses at startup. */
   private static final int PODS = Integer.getInteger("flotilla.kubernetes.pods", 11_000);
 
   private static final int SECRETS = 100;

@@ -11,9 +11,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Clients that write without pause, each to keys of its own with values never used twice, and
- * remember what was acknowledged. A write whose answer was anything but success may have happened
- * or not; its key is then left alone.
+ * Clients that continuously write unique values to separate keys, and record which writes were
+ * acknowledged. Any other write has an unknown outcome, so its key is not checked.
  */
 public final class Ledger implements AutoCloseable {
   private final String balancer;
@@ -61,7 +60,7 @@ public final class Ledger implements AutoCloseable {
     return open.get();
   }
 
-  /** Ends the writing. */
+  /** Stops the writers and waits for them. */
   @Override
   public void close() {
     running.set(false);

@@ -43,8 +43,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Three nodes and two balancers in this JVM, and clients that count what they send. The groups g1
- * and meta live on n1 alone, so that g2 can lose its majority by itself.
+ * Three nodes and two balancers in this JVM, and clients that count their operations. Only n1 hosts
+ * g1 and the metadata group, so g2 can lose its majority without affecting them.
  */
 final class LoadedCluster implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -76,7 +76,7 @@ final class LoadedCluster implements AutoCloseable {
       repeats = thread.scheduleWithFixedDelay(counted, 0, pauseMillis, TimeUnit.MILLISECONDS);
     }
 
-    /** Of the last ten seconds. */
+    /** Returns the operations per second over the last ten seconds. */
     double perSecond() {
       if (repeats.state() == Future.State.FAILED) {
         throw new IllegalStateException("a client has ended", repeats.exceptionNow());
@@ -158,7 +158,7 @@ final class LoadedCluster implements AutoCloseable {
         });
   }
 
-  /** The first key of Redis's database 0 that begins so and lives in the group. */
+  /** Returns a key of Redis database 0 that has the prefix and belongs to the group. */
   String keyIn(String group, String prefix) {
     return IntStream.range(0, 1_000)
         .mapToObj(i -> prefix + i)
@@ -172,7 +172,10 @@ final class LoadedCluster implements AutoCloseable {
         .orElseThrow();
   }
 
-  /** As a transaction does whose client dies. The cluster ends the lock after some seconds. */
+  /**
+   * Leaves an abandoned lock, like a transaction whose client has died. The cluster releases it
+   * after a few seconds.
+   */
   void lockInFirstGroup(String storedKey) {
     ByteString key = ByteString.copyFromUtf8(storedKey);
     Command.Builder prepare = Command.newBuilder();

@@ -33,8 +33,9 @@ import org.junit.jupiter.api.TestMethodOrder;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Five processes with TLS. Killing n2 and n3 takes the majority of g1 (n1, n2, n3) and of meta (n2,
- * n3, n5), one voter of etcd (n1, n2, n4), and none of g2.
+ * Tests recovery from quorum loss with five processes and TLS. When n2 and n3 are killed, g1 (n1,
+ * n2, n3) and meta (n2, n3, n5) lose their majority, etcd (n1, n2, n4) loses one voter, and g2
+ * loses none.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 class LostMajorityIT {

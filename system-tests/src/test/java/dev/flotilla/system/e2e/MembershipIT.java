@@ -193,7 +193,7 @@ class MembershipIT {
       }
     }
     assertThat(ran.output()).contains("are " + String.join(" ", members) + ".");
-    // Some traffic on the new members alone.
+    // Runs some traffic on the new membership before the next change.
     awaitMore(phase, 300);
   }
 

@@ -14,9 +14,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A node comes and another one goes beside {@code flotilla up}, with TLS, and both stay so.
+ * Adds one node to a {@code flotilla up} cluster with TLS and removes another. Both changes must
+ * survive a restart.
  *
- * <p>{@code -Dflotilla.nodes.processes=true} gives each node a process.
+ * <p>{@code -Dflotilla.nodes.processes=true} runs each node in a separate process.
  */
 class NodesIT {
   @TempDir private Path directory;

@@ -28,11 +28,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Six nodes in three zones, under load. A zone dies and returns, a node dies for good, and three
- * nodes join. Nobody says where a replica or a leader goes.
+ * Tests automatic placement of replicas and leaders with six nodes in three zones, under load. A
+ * zone fails and returns, a node fails permanently, and three nodes join.
  */
 class PlacementIT {
-  /** Ten JVMs on a machine that does other things too. */
+  /** A generous timeout, because ten JVMs run on a shared machine. */
   private static final Duration PATIENCE = Duration.ofMinutes(3);
 
   private static final List<String> ZONES = List.of("a", "b", "c");
@@ -104,7 +104,10 @@ class PlacementIT {
     }
   }
 
-  /** Five groups and {@code meta}: three replicas on each node, one voter in each zone. */
+  /**
+   * Bootstraps five groups and {@code meta}, with three replicas on each node and one voter per
+   * group in each zone.
+   */
   private void found() throws IOException {
     cluster =
         ClusterBuilder.in(directory)
@@ -216,7 +219,7 @@ class PlacementIT {
     return counts.getMax() - counts.getMin() <= 1;
   }
 
-  /** By the groups' own logs, and not by what {@code meta} records of them. */
+  /** Checks the membership in the groups' own logs, not the copy in the metadata group. */
   private void assertEachGroupHasALiveVoterInEachZone() {
     for (var group : Json.MAPPER.readTree(run("members", "-o", "json")).path("groups")) {
       assertThat(group.path("members").findValuesAsString("part"))

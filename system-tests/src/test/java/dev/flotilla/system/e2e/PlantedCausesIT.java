@@ -42,8 +42,9 @@ import org.openqa.selenium.By;
 import org.openqa.selenium.chrome.ChromeDriver;
 
 /**
- * One cause at a time among ordinary load through two balancers. The command and the dashboard must
- * name each. Causes of one balancer are planted at the second, and looked for at the first.
+ * Injects one performance problem at a time into normal load through two balancers. Both the CLI
+ * and the dashboard must identify each. A problem local to one balancer is injected at the second
+ * and queried at the first.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
@@ -62,7 +63,8 @@ final class PlantedCausesIT {
     browser = Browser.open();
     window = new DashboardWindow(browser);
     cluster = new LoadedCluster(directory);
-    // On a busy machine the ordinary load is slow too, and must not push a cause out of the log.
+    // On a busy machine the normal load is slow too, and must not evict an injected problem from
+    // the slow log.
     assertThat(cluster.redis(0).call("CONFIG SET slowlog-max-len 1000")).isEqualTo("+OK");
     Random random = new Random(1);
     for (int balancer = 0; balancer < 2; balancer++) {
@@ -145,7 +147,10 @@ final class PlantedCausesIT {
     return Double.parseDouble("0" + text(selector).replaceAll("[^0-9.]", ""));
   }
 
-  /** Both the command and the page must explain an operation on the key so. */
+  /**
+   * Asserts that both the CLI and the dashboard give this explanation for a slow operation on the
+   * key.
+   */
   private static void assertSlow(String key, String protocol, String cause, String explanation) {
     eventually(() ->
         assertThat(slowOn(key))

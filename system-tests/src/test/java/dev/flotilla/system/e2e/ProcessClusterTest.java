@@ -63,7 +63,7 @@ class ProcessClusterTest {
           .until(() -> ledger.ackedCount() >= 300);
       cluster.killAll();
     }
-    // The supervisor has nothing left to watch; it says so and ends.
+    // The supervisor reports that no process is left and exits.
     assertThat(cluster.awaitEnd(Duration.ofSeconds(20))).isEqualTo(1);
     assertThat(cluster.output())
         .contains("was killed (signal 9)")
@@ -72,7 +72,7 @@ class ProcessClusterTest {
     ledger.assertNothingIsLost();
   }
 
-  /** Ctrl-C is quick because the stop has a budget. A paused node would otherwise never end. */
+  /** Shutdown has a time limit. Without the limit, Ctrl-C would wait forever for a paused node. */
   @Test
   @Order(3)
   void ctrlCEndsTheClusterWithZeroAndDoesNotWaitForANodeThatHangs()

@@ -196,7 +196,10 @@ class ReshardingIT {
     return new CountingClients(CLIENTS, client, cluster.balancer(), stored, HISTORY, outage);
   }
 
-  /** Each table on the way has each slot where it was before, or where the ring wants it. */
+  /**
+   * Adds or removes a group, and asserts that every intermediate slot table assigns each slot to
+   * either its old owner or its final owner.
+   */
   private static void reshard(CountingClients clients, String verb, String group) throws Exception {
     SlotTable before = table();
     long beganNanos = System.nanoTime();
@@ -226,7 +229,10 @@ class ReshardingIT {
         clients.requests() - requests);
   }
 
-  /** Fails with the reason when a move is stuck, long before the test's patience ends. */
+  /**
+   * Returns the cluster overview, and fails with the reason if a move is stuck, long before the
+   * test would time out.
+   */
   private static Overview overview() {
     Overview overview = api.overview();
     assertThat(overview.progress().moves()).allMatch(move -> move.seconds() < STUCK_SECONDS);
@@ -257,7 +263,10 @@ class ReshardingIT {
         });
   }
 
-  /** g1 has given away half of its keys. Indexes and sessions take some space beside the rest. */
+  /**
+   * Waits until g1, which has given away half of its keys, frees their disk space. The bound allows
+   * for indexes and sessions.
+   */
   private static void awaitSpaceGivenBack() {
     long live = api.overview().groups().getFirst().bytes();
     Awaitility.await("g1 gives its disk space back")
@@ -291,7 +300,7 @@ class ReshardingIT {
     }
   }
 
-  /** A step that the driver holds, and the groups of its move. */
+  /** A paused move: the node that runs its driver, and its source and target groups. */
   private record Held(String driver, String source, String target) {}
 
   private static Held holdAt(String step) {
@@ -353,7 +362,7 @@ class ReshardingIT {
     return IntStream.range(0, CountingClients.COUNTERS).mapToLong(HISTORY::sent).toArray();
   }
 
-  /** Ends the clients, and reads everything once more. */
+  /** Stops the clients and verifies all counters and keys. */
   private static void finish(CountingClients clients) throws InterruptedException {
     clients.finish();
     long[] found = new long[CountingClients.COUNTERS];

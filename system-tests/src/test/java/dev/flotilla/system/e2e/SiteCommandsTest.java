@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The commands for sites as an operator meets them, on a cluster in this JVM without distance. */
+/** Tests the operator commands for sites on an in-process cluster without WAN latency. */
 @Tag("slow")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class SiteCommandsTest {
@@ -26,7 +26,7 @@ final class SiteCommandsTest {
     return await().atMost(Duration.ofMinutes(1)).pollInterval(Duration.ofMillis(500));
   }
 
-  /** Returns all that it prints. */
+  /** Runs a command and returns its stdout and stderr. */
   private static String flotilla(Object cluster, String line) {
     CommandRun run = new CommandRun();
     assertThat(run.run((line + " -c " + cluster).split(" "))).as(run::err).isZero();

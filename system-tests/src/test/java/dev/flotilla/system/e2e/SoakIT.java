@@ -25,11 +25,11 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A long life in a short time: rounds of {@link SoakLoad}, and after every fourth the death of a
- * node. Afterwards reads must cost at most twice what they did, and a node's disk must hold at most
- * twice the live data beside its log.
+ * An accelerated soak test that runs rounds of {@link SoakLoad} and kills a node in every fourth
+ * round. At the end, reads must cost at most twice their initial cost, and a node's disk must hold
+ * at most twice the live data, excluding its log.
  *
- * <p>{@code -Dflotilla.soak.minutes=60} goes on for that long.
+ * <p>{@code -Dflotilla.soak.minutes=60} extends the run to an hour.
  */
 @Timeout(value = 25, unit = TimeUnit.HOURS)
 class SoakIT {
@@ -41,9 +41,9 @@ class SoakIT {
   @TempDir private Path temp;
 
   /**
-   * The cluster after a round. Memory and descriptors are those of all its processes together.
+   * The measurements after a round. Memory and file descriptors are summed over all processes.
    *
-   * @param steps records and deletion markers that {@link SoakLoad#read} passes
+   * @param steps the records and tombstones that {@link SoakLoad#read} iterates over
    * @param nativeBytes resident memory beyond the committed heap
    */
   private record Sample(

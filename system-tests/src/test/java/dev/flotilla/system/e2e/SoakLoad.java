@@ -26,7 +26,7 @@ import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.awaitility.Awaitility;
 
-/** What a cluster's users do over months, one round at a time. Each round leaves no key behind. */
+/** A soak workload that imitates months of use in rounds. Each round removes its temporary keys. */
 final class SoakLoad implements AutoCloseable {
   private static final int STABLE_KEYS = 500;
   private static final int STABLE_BYTES = 16_000;
@@ -37,7 +37,7 @@ final class SoakLoad implements AutoCloseable {
   private static final int SHORT_CLIENTS = 6;
   private static final int THREADS = 16;
 
-  /** Values that stay, in both keyspaces together. */
+  /** The total size of the permanent values, sharded and in the etcd keyspace. */
   static final long LIVE_BYTES = 2L * STABLE_KEYS * STABLE_BYTES;
 
   private final String[] nodes;
@@ -121,7 +121,10 @@ final class SoakLoad implements AutoCloseable {
     return RangeRequest.newBuilder().setKey(start).setRangeEnd(KeyInterval.afterPrefix(start));
   }
 
-  /** The same reads with the same answers after every round, in both keyspaces. */
+  /**
+   * Runs reads of sharded keys and the etcd keyspace whose results must be the same after every
+   * round.
+   */
   void read() {
     assertThat(client.scan("config/1").count()).isEqualTo(111);
     assertThat(etcd.range(prefix("config/1").setKeysOnly(true).build()).getKvsCount())

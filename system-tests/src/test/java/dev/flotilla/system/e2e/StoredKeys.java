@@ -17,7 +17,10 @@ import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** Keys that are written once, and must then be listed exactly so, with revision and expiry. */
+/**
+ * Keys that are written once. Every later scan must return them with the same value, revision and
+ * expiry.
+ */
 final class StoredKeys {
   /** The keys of one block share a prefix. */
   static final int BLOCK = 1_000;

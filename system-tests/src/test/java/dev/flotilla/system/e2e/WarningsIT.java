@@ -37,7 +37,10 @@ import org.openqa.selenium.By;
 import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 
-/** The command line, the metrics and the dashboard tell the same about a cluster in this JVM. */
+/**
+ * Tests that the CLI, the metrics and the dashboard report the same warnings for an in-process
+ * cluster.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class WarningsIT {

@@ -90,7 +90,7 @@ final class BackupChainIT {
     return temp.resolve("mounted").resolve("backups");
   }
 
-  /** Replaces at one instant what the target's path leads to. */
+  /** Atomically points the symbolic link in the target's path at the given storage. */
   private void mount(Path storage) throws IOException {
     Files.move(
         Files.createSymbolicLink(temp.resolve("next"), storage),
@@ -182,7 +182,10 @@ final class BackupChainIT {
     moveSlots(1 + round % 2);
   }
 
-  /** Any write that fails here fails the test, and nothing that could end a wait is running. */
+  /**
+   * Breaks the target and suspends the agent while writes force compaction of unarchived entries.
+   * Every write must succeed, and one that waited for the agent would never complete.
+   */
   private void overrunTheLog(Path storage) throws Exception {
     mount(Files.createFile(temp.resolve("no-folder")));
     writeBulk(SkewedCluster.WAL_BYTES / 4);
@@ -204,7 +207,7 @@ final class BackupChainIT {
     for (int node = 1; node <= 3; node++) {
       int id = node;
       await("the alert's value", () -> cluster.metric(id, "backup_restorable_age_seconds") > 2);
-      // Not the hour by which the node's own clock is wrong.
+      // The age must not include the node's clock skew of an hour.
       assertThat(cluster.metric(id, "backup_restorable_age_seconds")).isLessThan(600);
       assertThat(cluster.metric(id, "backup_continuous")).isEqualTo(1);
     }
@@ -246,7 +249,7 @@ final class BackupChainIT {
       assertThat(restored.numbers().cardinality())
           .as("writes of the cut %d, whose first gap is after %d", label, restored.prefix())
           .isEqualTo(restored.prefix());
-      // The agent takes one cut at a time, so this one began after the label of the last.
+      // The agent takes one cut at a time, so this cut began after the previous cut's timestamp.
       assertThat(restored.prefix())
           .as("the prefix of the cut %d", label)
           .isBetween(

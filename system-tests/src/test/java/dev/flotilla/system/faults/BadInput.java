@@ -28,9 +28,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.awaitility.Awaitility;
 
 /**
- * Bad input on every port, over and over: bytes that are no protocol, frames that are no messages,
- * messages that are too large, senders that take for ever. All of it is refused, and nobody else
- * notices.
+ * A fault that repeatedly sends bad input to every port: garbage bytes, invalid frames, oversized
+ * messages and stalled requests. The cluster must reject all of it without affecting other clients.
  */
 final class BadInput implements FaultCase {
   private static final int TIMEOUT_MILLIS = 2_000;
@@ -47,7 +46,7 @@ final class BadInput implements FaultCase {
     return "malformed, oversized and slow input";
   }
 
-  /** One thing that is wrong. Returns how it was refused, null when it was not. */
+  /** Sends one kind of bad input, and returns how it was rejected or null if it was accepted. */
   @FunctionalInterface
   private interface Wrong {
     String send() throws IOException;
@@ -97,7 +96,7 @@ final class BadInput implements FaultCase {
                     refusals.merge(kind + " -> " + refusal, 1, Integer::sum);
                   }
                 } catch (IOException e) {
-                  // Being hung up on is a refusal too.
+                  // A closed connection also counts as a rejection.
                   refusals.merge(kind + " -> hung up", 1, Integer::sum);
                 }
                 java.util.concurrent.locks.LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
@@ -107,7 +106,7 @@ final class BadInput implements FaultCase {
 
   private static Socket connect(String address) throws IOException {
     int colon = address.lastIndexOf(':');
-    // With a certificate, or nothing would reach the parsers.
+    // Without a client certificate, the input would not reach the parsers.
     Socket socket = SuiteSecurity.socket(Party.CLIENT);
     socket.connect(
         new InetSocketAddress(
@@ -117,7 +116,9 @@ final class BadInput implements FaultCase {
     return socket;
   }
 
-  /** Sends bytes as they are; the refusal is a status other than success, or the end. */
+  /**
+   * Sends raw bytes and returns the HTTP error status, or "hung up" if there is no HTTP response.
+   */
   private static String raw(String address, String text) throws IOException {
     try (Socket socket = connect(address)) {
       socket.getOutputStream().write(text.getBytes(StandardCharsets.ISO_8859_1));
@@ -143,7 +144,7 @@ final class BadInput implements FaultCase {
     }
   }
 
-  /** A call with bytes in place of a message. */
+  /** Makes a gRPC call with random bytes as its message. */
   private static String call(String address, String method, int bytes) {
     MethodDescriptor<byte[], byte[]> descriptor =
         MethodDescriptor.<byte[], byte[]>newBuilder()
@@ -239,7 +240,7 @@ final class BadInput implements FaultCase {
       try {
         socket.close();
       } catch (IOException e) {
-        // Gone already.
+        // The socket is already closed.
       }
     }
   }

@@ -31,11 +31,11 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A cluster whose nodes all suffer alike repairs nothing and moves no leader back and forth. It has
- * a fourth node, so that a repair would be possible.
+ * Tests that a cluster whose nodes are all equally slow replaces no replica and moves no leader
+ * back and forth. A fourth node makes a replacement possible.
  *
  * <p>{@code -Dflotilla.busy.minutes=60} runs the load for that long and the slow nodes for two
- * minutes, with the default settings. Otherwise both take seconds, with shorter waits.
+ * minutes, with the default settings. Otherwise both take seconds, with shorter timeouts.
  */
 @EnabledOnOs(OS.LINUX)
 @TestMethodOrder(MethodOrderer.MethodName.class)
@@ -51,7 +51,7 @@ final class BusyClusterIT {
 
   private static WatchedCluster cluster;
 
-  /** By group. */
+  /** The initial replica status, by group name. */
   private static final Map<String, ReplicaStatus> FIRST = new TreeMap<>();
 
   @BeforeAll
@@ -131,8 +131,10 @@ final class BusyClusterIT {
   }
 
   /**
-   * @param steps those that were done before the view was taken, so that its terms include them
-   * @return what has happened so far, in words
+   * Checks that placement is stable, and returns a summary of the events so far.
+   *
+   * @param steps the leader transfers completed before the view was taken, so that its terms
+   *     include them
    */
   private static String assertNothingChanged(ClusterView view, List<String> steps) {
     List<String> marks = cluster.logged("event=node-health");

@@ -12,9 +12,9 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Writes 1, 2, 3, ..., each to a key of its own and after the answer to the last. Every third goes
- * to one of two keyspaces. Beside that it notes how far it was at times of {@code meta}, so that
- * the bounds of a cut can be checked without comparing clocks.
+ * Writes 1, 2, 3, ... to separate keys, each after the previous write is acknowledged. Every third
+ * write goes to one of two keyspaces. Also samples its progress against the metadata group's clock,
+ * so that the bounds of a cut can be checked without comparing different clocks.
  */
 final class ChainWriter implements AutoCloseable {
   /** Keeps the chain short enough to be read back for every cut. */
@@ -40,7 +40,7 @@ final class ChainWriter implements AutoCloseable {
     return "chain/" + number;
   }
 
-  /** Empty for a sharded key. */
+  /** Returns the keyspace of the numbered write, or empty for a sharded key. */
   static Optional<String> keyspaceOf(int number) {
     return switch (number % 6) {
       case 0 -> Optional.of("etcd");
@@ -89,7 +89,10 @@ final class ChainWriter implements AutoCloseable {
     return acknowledged.get() + 1;
   }
 
-  /** So many writes were certainly acknowledged before that time of {@code meta}. */
+  /**
+   * Returns a lower bound on the writes acknowledged before this time on the metadata group's
+   * clock.
+   */
   int acknowledgedBefore(long metaMillis) {
     return samples.stream()
         .filter(sample -> sample.metaMillis() < metaMillis)
@@ -98,7 +101,7 @@ final class ChainWriter implements AutoCloseable {
         .orElse(0);
   }
 
-  /** No later write was sent before that time of {@code meta}. */
+  /** Returns an upper bound on the writes sent by this time on the metadata group's clock. */
   int sentBy(long metaMillis) {
     return samples.stream()
         .filter(sample -> sample.metaMillis() > metaMillis)

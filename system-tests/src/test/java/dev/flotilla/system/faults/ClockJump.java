@@ -16,7 +16,7 @@ import java.util.Map;
 import java.util.Set;
 import org.awaitility.Awaitility;
 
-/** The leader's wall clock jumps by an hour, and back again: nothing at all must come of it. */
+/** The leader's wall clock jumps forward by an hour and back again, which must have no effect. */
 final class ClockJump implements FaultCase {
   private static final Duration JUMP = Duration.ofHours(1);
 
@@ -74,7 +74,7 @@ final class ClockJump implements FaultCase {
     }
   }
 
-  /** How far the node's clock is ahead of ours, by what its HTTP server says. */
+  /** Returns how far the node's clock is ahead of ours, according to its HTTP Date header. */
   private Duration ahead(FaultedCluster cluster) throws IOException {
     try (PlainHttp http = new PlainHttp(cluster.httpAddress(victim))) {
       PlainHttp.Answer answer = http.send("GET", "/livez", Map.of(), new byte[0], 2_000);
@@ -94,7 +94,7 @@ final class ClockJump implements FaultCase {
       throw new UncheckedIOException(e);
     }
     assertThat(ahead).isGreaterThan(JUMP.minusMinutes(1));
-    // Not that it still leads: on a busy machine leaders change without a reason of this kind.
+    // Leadership is not asserted, because on a busy machine it changes for unrelated reasons.
     return "n"
         + victim
         + " was "
@@ -113,7 +113,7 @@ final class ClockJump implements FaultCase {
     }
   }
 
-  /** The library makes a process slow; the next fault shall not have that on top. */
+  /** Restarts the node without libfaketime, which would slow it down during the next fault. */
   @Override
   public void leave(FaultedCluster cluster) {
     cluster.node(victim).end();

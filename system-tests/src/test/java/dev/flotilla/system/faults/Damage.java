@@ -12,7 +12,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** What can become of a node's files while it is down. */
+/** Ways to corrupt the files of a stopped node. */
 enum Damage {
   TORN_TAIL("half a batch at the end of the log", Expected.SERVES) {
     @Override
@@ -99,7 +99,10 @@ enum Damage {
           path.toString().contains("snapshot") && path.getFileName().toString().equals("MANIFEST"),
       20),
 
-  /** Where no process has read it yet, its finder ends with 70 and repairs at its next start. */
+  /**
+   * If no process has read the damaged data yet, the one that finds it exits with code 70 and
+   * repairs it at the next start.
+   */
   ENGINE(
       "a bit in a table of the state",
       Expected.SERVES_OR_REFUSES,
@@ -140,13 +143,13 @@ enum Damage {
       path -> path.endsWith("IDENTITY") && !path.toString().contains("/groups/"),
       20);
 
-  /** What the node has to do about it. */
+  /** The expected reaction of the node. */
   enum Expected {
-    /** It repairs itself, from its peers if need be, and takes part again. */
+    /** The node repairs itself, from its peers if necessary, and rejoins. */
     SERVES,
-    /** It ends with 70 and says why. */
+    /** The node exits with code 70 and reports the reason. */
     REFUSES,
-    /** Either: which one depends on where the bit lies. */
+    /** Either reaction, depending on the position of the flipped bit. */
     SERVES_OR_REFUSES
   }
 
@@ -180,9 +183,9 @@ enum Damage {
   }
 
   /**
-   * Does it to a node's folder.
+   * Applies this damage to a node's directory.
    *
-   * @return the files it hit; empty when there is no such file
+   * @return the damaged files, or an empty list if there is no such file
    */
   List<Path> spoil(Path folder) throws IOException {
     List<Path> files = find(folder, wanted);
@@ -200,7 +203,7 @@ enum Damage {
     return segments(folder).getLast();
   }
 
-  /** The log's files that hold something, oldest first. */
+  /** Returns the non-empty WAL segments, oldest first. */
   private static List<Path> segments(Path folder) throws IOException {
     List<Path> used = new ArrayList<>();
     for (Path segment : find(folder, path -> path.getFileName().toString().endsWith(".wal"))) {
@@ -247,7 +250,10 @@ enum Damage {
     replace(file, bytes.array());
   }
 
-  /** A snapshot's files are links to the state's: the damage shall hit the named one alone. */
+  /**
+   * Replaces the file instead of overwriting it, because snapshot files are hard links to state
+   * files and only one of them must be damaged.
+   */
   private static void replace(Path file, byte[] content) throws IOException {
     Path next = file.resolveSibling(file.getFileName() + ".spoiled");
     Files.write(next, content);

@@ -22,12 +22,12 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 /**
- * H34, H35, H50: three node processes of the built distribution, and a bit flipped in each kind of
- * file of one of them between two lives. Afterwards that node is made the leader and everything is
- * read through it: a state hash is kept up to date with each command, so equal hashes alone would
- * not tell of a table that nobody has read.
+ * H34, H35, H50: runs three node processes of the built distribution, stops one, flips a bit in one
+ * kind of its files, and restarts it. The test then makes that node the leader and reads everything
+ * through it. State hashes are updated incrementally, so equal hashes alone would not reveal a
+ * corrupt table file that was never read.
  *
- * <p>The build damages two kinds of file, and {@code -Dflotilla.faults=all} every kind.
+ * <p>The default run damages two kinds of file, and {@code -Dflotilla.faults=all} every kind.
  */
 @EnabledOnOs(OS.LINUX)
 @DisabledIfSystemProperty(named = "flotilla.faults", matches = "off")
@@ -45,7 +45,9 @@ class DamageIT {
   private static int clusters;
   private static int victim;
 
-  /** Three nodes, one of which has received a snapshot, and a state that has tables. */
+  /**
+   * Starts three nodes and writes until one has received a snapshot and the state has table files.
+   */
   private static void startThreeNodes() throws IOException {
     cluster =
         FaultedCluster.start(
@@ -56,7 +58,10 @@ class DamageIT {
     values.write(200);
   }
 
-  /** Keeps the node away until the others have dropped what it needs, and lets it catch up. */
+  /**
+   * Keeps the victim down until the others have compacted the entries it needs, then lets it catch
+   * up.
+   */
   private static void receiveSnapshot() {
     cluster.node(victim).kill();
     long compactions = compactions();
@@ -103,13 +108,13 @@ class DamageIT {
       TABLE.add(trial(damage));
     } catch (RuntimeException | Error e) {
       TABLE.broken(damage.text(), e);
-      // The next one shall not suffer from what this one left.
+      // Give the next case a fresh cluster.
       closeCluster();
       throw e;
     }
   }
 
-  /** Stops the node and damages it, as often as it takes until there is something to damage. */
+  /** Kills the victim and corrupts its files, retrying until it has a file of the required kind. */
   private static List<Path> spoil(Damage damage, Path before) throws IOException {
     ServerProcess node = cluster.node(victim);
     Path folder = cluster.folder(victim);
@@ -138,9 +143,9 @@ class DamageIT {
     Path folder = cluster.folder(victim);
     Path before = folder.resolveSibling(folder.getFileName() + ".before");
     List<Path> spoiled = spoil(damage, before);
-    // A table's rot ends the node when it is read, and the next start repairs only that group.
+    // Reading a corrupt table stops the node, and the next start repairs only that group.
     long groups = damage == Damage.ENGINE ? groupsOf(spoiled) : 1;
-    // Something to catch up with; the other two are a majority.
+    // Give the victim entries to catch up on. The other two nodes form a majority.
     values.write(20);
     NodeLog log = new NodeLog(cluster, victim);
     List<String> did = new ArrayList<>();
@@ -156,7 +161,7 @@ class DamageIT {
               "cp", "-a", before.resolve(folder.relativize(file)).toString(), file.toString());
         }
       } else {
-        // It met the rot while it caught up; it knows of it now, and repairs it by itself.
+        // The node detected the corruption while catching up, and repairs it at the next start.
         did.add("exit 70 when it read the damage, started again");
       }
       began = System.nanoTime();
@@ -190,7 +195,7 @@ class DamageIT {
     return tables.stream().map(Path::getParent).distinct().count();
   }
 
-  /** Starts a node that has ended at its damage until it serves, once for each damaged group. */
+  /** Restarts a node that exited on corruption until it serves, at most once per damaged group. */
   private static void startAgain(ServerProcess node, long groups) {
     long starts = 0;
     do {
@@ -200,7 +205,7 @@ class DamageIT {
     } while (!servesOrEnds(node));
   }
 
-  /** Waits until the node is a voter that has caught up, or has ended. True when it serves. */
+  /** Waits until the node is a caught-up voter (returns true) or has exited (returns false). */
   private static boolean servesOrEnds(ServerProcess node) {
     Awaitility.await(node.name() + " serves or ends")
         .pollInterval(Duration.ofMillis(50))
@@ -209,10 +214,10 @@ class DamageIT {
   }
 
   /**
-   * Makes the node lead, and reads every value there is. Rot that it only meets now ends it; it has
-   * to be whole when it was started again.
+   * Makes the node the leader and reads every value. If a read hits corruption, the node exits and
+   * must be intact after a restart.
    *
-   * @return whether it ended on the way
+   * @return whether the node exited
    */
   private static boolean readThrough(ServerProcess node, long groups) throws IOException {
     boolean ended = false;

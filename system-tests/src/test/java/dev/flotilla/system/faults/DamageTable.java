@@ -7,17 +7,17 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What became of each kind of file, as people read it. */
+/** A Markdown report of how a node handled each kind of file corruption. */
 final class DamageTable {
   private static final Path FILE = Path.of("target", "damage-table.md");
 
   /**
-   * One kind of file.
+   * The result for one kind of corruption.
    *
-   * @param files how many of them were hit
-   * @param said the node's words; empty when it had none
-   * @param recovery from the start to a voter that has caught up
-   * @param hash on which all replicas agreed at the end, behind the index it was taken at
+   * @param files the number of damaged files
+   * @param said the node's message, or empty if there was none
+   * @param recovery the time from the node's start until it was a caught-up voter
+   * @param hash the log index, followed by the state hash on which all replicas agreed at the end
    */
   record Line(String damage, int files, String said, String did, Duration recovery, String hash) {}
 

@@ -74,7 +74,10 @@ final class DamagedFile implements FaultCase {
     return cluster.replica(victim).filter(replica -> replica.getLeader() != 0).isPresent();
   }
 
-  /** Keeps the node away until the others have dropped what it needs, and lets it catch up. */
+  /**
+   * Keeps the node down until the leader has compacted the entries it needs, so that it catches up
+   * from a snapshot.
+   */
   private void receiveSnapshot(FaultedCluster cluster, ServerProcess node) {
     node.kill();
     long compactions = compactions(cluster);
@@ -109,7 +112,7 @@ final class DamagedFile implements FaultCase {
         + (refused ? "exit 70, " + said(node) : "takes part");
   }
 
-  /** What a node that refused told its operator. */
+  /** Returns the error that the node printed when it refused to start. */
   private String said(ServerProcess node) {
     String printed = node.printed();
     return printed
@@ -129,7 +132,7 @@ final class DamagedFile implements FaultCase {
     if (node.isAlive()
         && !spoiled.isEmpty()
         && spoiled.stream().allMatch(DamagedFile::neverChanges)) {
-      // Rot that nobody has read yet would surface under a later fault.
+      // Corruption that has not been read yet would otherwise surface during a later fault.
       node.kill();
     }
     if (!node.isAlive()) {
@@ -143,8 +146,8 @@ final class DamagedFile implements FaultCase {
   }
 
   /**
-   * A node that took part has written on: of its files only those that never change may be put
-   * back. An older state of the others would be a disk that forgot what it promised.
+   * Restores the damaged files. If the node has rejoined the group, only immutable files are
+   * restored, because rolling back the others would lose acknowledged writes.
    */
   private void undo(Path folder) {
     for (Path file : spoiled) {

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A node asked by itself, past the balancer, which would go and find another one. Who is not among
- * the majority must neither take a write nor answer a read.
+ * Checks that a node outside the majority serves neither writes nor linearizable reads. The check
+ * bypasses the balancer, which would retry on another node.
  */
 final class DirectNodeCheck {
   private static final int GROUP = 1;
@@ -29,8 +29,9 @@ final class DirectNodeCheck {
   private DirectNodeCheck() {}
 
   /**
-   * @return how the node refused, in a few words
-   * @throws AssertionError when it did not
+   * Sends the node a write and a read, and briefly describes how it refused them.
+   *
+   * @throws AssertionError if the node served either request
    */
   static String refuses(FaultedCluster cluster, int node) {
     ByteString key = ByteString.copyFromUtf8("asked-in-the-minority");

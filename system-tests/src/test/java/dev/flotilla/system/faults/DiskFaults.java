@@ -10,7 +10,7 @@ import java.time.Duration;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
-/** Disks that fail, crawl or are full. */
+/** Faults of failing, slow and full disks. */
 final class DiskFaults {
   private static final int STORAGE_EXIT = 70;
 
@@ -143,7 +143,7 @@ final class DiskFaults {
       left = folder.toFile().getUsableSpace();
     }
 
-    /** Leaves nothing at all. */
+    /** Writes to the filler file until no space is left. */
     private void fill() {
       byte[] chunk = new byte[CHUNK];
       try (var out = Files.newOutputStream(filler)) {
@@ -183,7 +183,7 @@ final class DiskFaults {
       cluster.moveBackFromSmallDisk(victim);
     }
 
-    /** Clean means that those who were refused know that nothing happened. */
+    /** Checks that writes were rejected with a definite outcome, and that reads continued. */
     @Override
     public void judge(FaultTrial.Course course) {
       int refused = course.atHealing().refused() - course.atInjection().refused();

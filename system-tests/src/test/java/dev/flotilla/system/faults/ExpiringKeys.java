@@ -18,8 +18,7 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keys with a time to live, written at once and then read until each is gone, most often when its
- * end is near.
+ * Writes keys with TTLs, then polls each key until it is gone, more often as its expiry approaches.
  */
 final class ExpiringKeys implements AutoCloseable {
   private static final int READERS = 16;
@@ -30,21 +29,20 @@ final class ExpiringKeys implements AutoCloseable {
   private static final Duration TOO_LATE = Duration.ofMinutes(2);
 
   /**
-   * When a key was seen, relative to the end that was promised. Both figures are bounds, however
-   * slow the machine is.
+   * The observed expiry of a key, relative to its TTL. Both bounds hold however slow the machine
+   * is.
    *
-   * @param absent the first answer that it is gone, after the write was sent: below 0 it ended
-   *     early
-   * @param present the last read that found it, after the write was answered: above 0 it ended late
+   * @param absent the time from sending the write to the first 404, minus the TTL; negative if the
+   *     key expired early
+   * @param present the time from the write's response to the start of the last read that found the
+   *     key, minus the TTL; positive if the key expired late
    */
   record End(Duration ttl, Duration absent, Duration present) {}
 
   private final String balancer;
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
-  /**
-   * @param balancer host:port
-   */
+  /** Creates a workload for the balancer at the given {@code host:port}. */
   ExpiringKeys(String balancer) {
     this.balancer = balancer;
   }
@@ -72,7 +70,10 @@ final class ExpiringKeys implements AutoCloseable {
     }
   }
 
-  /** Writes that many keys, with times to live spread evenly between the two. */
+  /**
+   * Writes {@code count} keys with TTLs spread evenly from {@code shortest} to {@code longest}, and
+   * starts polling them.
+   */
   CompletableFuture<List<End>> begin(int count, Duration shortest, Duration longest)
       throws InterruptedException, ExecutionException {
     List<List<Key>> shares = new ArrayList<>();
@@ -153,7 +154,7 @@ final class ExpiringKeys implements AutoCloseable {
     return ends;
   }
 
-  /** 0 when there is no answer. */
+  /** Reads the key and returns the HTTP status, or 0 if there is no response. */
   private static int status(PlainHttp http, Key key) {
     try {
       return http.send("GET", key.path, Map.of(), new byte[0], TIMEOUT_MILLIS).status();

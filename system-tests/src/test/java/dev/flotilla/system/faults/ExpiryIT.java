@@ -18,18 +18,21 @@ import org.junit.jupiter.api.TestReporter;
 import org.junit.jupiter.api.Timeout;
 
 /**
- * Keys end on time while their group fails in every way that stops its clock: no leader, no
- * process, no room on the disk.
+ * Tests that keys expire on time despite the faults that stop a group's clock: no leader, no
+ * running process, or a full disk.
  *
- * <p>The build uses 200 keys and two faults. {@code -Dflotilla.expiry.seconds=120} takes 1,000 keys
- * of up to so many seconds.
+ * <p>The default run uses 200 keys and two faults. {@code -Dflotilla.expiry.seconds=120} uses 1,000
+ * keys with TTLs of up to 120 seconds.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class ExpiryIT {
   private static final int SECONDS = Integer.getInteger("flotilla.expiry.seconds", 12);
   private static final boolean IS_SHORT = System.getProperty("flotilla.expiry.seconds") == null;
 
-  /** "On time" in docs/concepts/guarantees.md: the clocks' difference, 0 here, and a round trip. */
+  /**
+   * The tolerance of "on time" in docs/concepts/guarantees.md: the clock skew (zero here) plus one
+   * round trip.
+   */
   private static final Duration ROUND_TRIP = Duration.ofMillis(100);
 
   private static final Path DIRECTORY =

@@ -5,44 +5,44 @@ import java.util.Set;
 /** One fault to inject into a cluster. Used once. */
 interface FaultCase {
 
-  /** As the table calls it. */
+  /** Returns the fault's name in the result table. */
   String name();
 
-  /** What it cannot be done without. */
+  /** Returns the host capabilities that the fault requires. */
   default Set<Need> needs() {
     return Set.of();
   }
 
-  /** Whether it affects more than the first group. */
+  /** Returns whether the fault affects more than the first group. */
   default boolean affectsAllGroups() {
     return false;
   }
 
-  /** How large the values of the clients are at least. */
+  /** Returns the minimum size of the values that clients write. */
   default int valueBytes() {
     return 16;
   }
 
-  /** Sets the stage, before any client is there. */
+  /** Sets up the fault before any client starts. */
   default void prepare(FaultedCluster cluster) {}
 
-  /** Begins. Returns when the fault is in effect. */
+  /** Injects the fault, and returns once it is in effect. */
   void inject(FaultedCluster cluster);
 
   /**
-   * Proves, at the end of the fault's time, that it was in effect.
+   * Verifies, at the end of the fault period, that the fault was in effect.
    *
-   * @return the proof, in a few words
-   * @throws AssertionError when it was not
+   * @return a short description of the evidence
+   * @throws AssertionError if the fault was not in effect
    */
   String shown(FaultedCluster cluster);
 
-  /** Ends it, and starts again whatever ended of it. Called even when the rest failed. */
+  /** Removes the fault and restarts whatever it stopped. Called even if an earlier step failed. */
   void heal(FaultedCluster cluster);
 
-  /** Takes the stage down again, when no client is there any more. */
+  /** Cleans up after all clients have stopped. */
   default void leave(FaultedCluster cluster) {}
 
-  /** What else must be true of a run with this fault. */
+  /** Makes additional, fault-specific assertions about the run. */
   default void judge(FaultTrial.Course course) {}
 }

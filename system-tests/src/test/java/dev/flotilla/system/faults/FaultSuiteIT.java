@@ -49,7 +49,7 @@ class FaultSuiteIT {
     OFF
   }
 
-  /** Kept when a fault was not survived: the nodes' logs tell why. */
+  /** The clusters' directory, kept after a failure for the nodes' logs. */
   private static final Path DIRECTORY =
       Path.of("target", "fault-suite", Long.toString(ProcessHandle.current().pid()))
           .toAbsolutePath();
@@ -135,7 +135,7 @@ class FaultSuiteIT {
     } catch (TestAbortedException e) {
       throw e;
     } catch (RuntimeException | Error e) {
-      // The next fault shall not suffer from what this one left.
+      // Give the next fault a fresh cluster.
       cluster.close();
       cluster = null;
       throw e;

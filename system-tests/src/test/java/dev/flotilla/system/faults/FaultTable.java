@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.function.ToIntFunction;
 
-/** All verdicts, as people read them. */
+/** Formats the verdicts of all fault trials as a Markdown table. */
 final class FaultTable {
   private static final Path FILE = Path.of("target", "fault-table.md");
 

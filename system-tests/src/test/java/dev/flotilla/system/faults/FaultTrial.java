@@ -12,15 +12,15 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.awaitility.Awaitility;
 import org.opentest4j.TestAbortedException;
 
-/** One fault, from a healthy cluster to a healthy cluster, and the judgement. */
+/** Injects one fault into a healthy cluster under load, heals it, and verifies the outcome. */
 final class FaultTrial {
 
   /**
-   * How long and how much.
+   * The durations and thresholds of a trial.
    *
    * @param window how long the fault is in effect
-   * @param minOk a run with fewer successes proves nothing
-   * @param heaps whether heaps are compared too
+   * @param minOk the minimum number of successful operations for a meaningful run
+   * @param heaps whether heap growth is checked too
    */
   record Form(Duration before, Duration window, Duration after, int minOk, boolean heaps) {
     static final Form SHORT =
@@ -30,10 +30,10 @@ final class FaultTrial {
   }
 
   /**
-   * What happened, for a fault's own judgement.
+   * The record of a trial, for fault-specific checks.
    *
-   * @param injectedNanos when the fault was in effect
-   * @param healedNanos when it was over
+   * @param injectedNanos when the fault was injected
+   * @param healedNanos when the fault was healed
    */
   record Course(
       FaultedCluster cluster,
@@ -45,7 +45,10 @@ final class FaultTrial {
 
   private static final Duration MAX_RECOVERY = Duration.ofSeconds(10);
 
-  /** Groups without a fault notice nothing but a machine that restarts their neighbours. */
+  /**
+   * The longest allowed stall of a group without a fault, which is affected only by the load of
+   * restarts on the same machine.
+   */
   private static final Duration MAX_OTHERS_GAP = Duration.ofSeconds(5);
 
   private final FaultedCluster cluster;
@@ -54,9 +57,7 @@ final class FaultTrial {
   private final FaultTable table;
   private final String run;
 
-  /**
-   * @param run makes the keys this run's own
-   */
+  /** Creates a trial. {@code run} makes its keys unique. */
   FaultTrial(FaultedCluster cluster, FaultCase fault, Form form, FaultTable table, String run) {
     this.cluster = cluster;
     this.fault = fault;
@@ -154,7 +155,10 @@ final class FaultTrial {
     fault.heal(cluster);
   }
 
-  /** Lets the clients work for so long, and longer if they have not done so much by then. */
+  /**
+   * Lets the clients run for at least the duration, and until they have {@code minOk} successes in
+   * total.
+   */
   private static void lasts(Duration duration, HistoryClients clients, int minOk) {
     long until = System.nanoTime() + duration.toNanos();
     Awaitility.await("clients at work")

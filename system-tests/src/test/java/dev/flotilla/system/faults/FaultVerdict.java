@@ -1,13 +1,13 @@
 package dev.flotilla.system.faults;
 
 /**
- * One line of the table.
+ * The result of one injected fault: a row of the results table.
  *
- * @param gapMillis longest time without a success in the faulted group, during the fault
- * @param othersGapMillis the same of the groups without a fault; 0 when there are none
- * @param recoveryMillis from healing to the first success of every group
- * @param shown how the fault was seen to be in effect
- * @param verdict "ok", "skipped: ..." or what was wrong
+ * @param gapMillis the longest time without a success in the faulted group, during the fault
+ * @param othersGapMillis the longest such time in the other groups, or 0 if there are none
+ * @param recoveryMillis the time from healing until every group has had a success
+ * @param shown the evidence that the fault took effect
+ * @param verdict "ok", "skipped: ..." or a description of the failure
  */
 record FaultVerdict(
     String fault,

@@ -38,11 +38,11 @@ final class FaultedCluster extends ProcessCluster {
                 .groupsOfThree(groups)
                 .network(network)
                 .tls(SuiteSecurity.ON)
-                // The nodes may have network namespaces of their own.
+                // The nodes may run in separate network namespaces.
                 .with("admin: any")
-                // A fault is aimed at a node for what it leads and hosts.
+                // Faults target a node by its role, so leaders and replicas must not be rebalanced.
                 .with("placement: {paused: true}")
-                // Small segments and early compaction, so that a short run meets both.
+                // Small limits, so that even a short run rolls segments and compacts the log.
                 .with("limits: {segment-bytes: 4MiB, compact-bytes: 4MiB, keep-bytes: 256KiB}"));
     cluster.startAndAwait(cluster::awaitHealthy);
     cluster.endBootstrap();
@@ -58,7 +58,7 @@ final class FaultedCluster extends ProcessCluster {
     return List.of(1, 2, 3);
   }
 
-  /** The members of the first group that follow. */
+  /** Returns the followers of the first group. */
   List<Integer> followers() {
     int leader = awaitLeader();
     return victims().stream().filter(node -> node != leader).toList();
@@ -70,8 +70,8 @@ final class FaultedCluster extends ProcessCluster {
   }
 
   /**
-   * Waits until another member leads the first group in a later term. The old leader is not asked:
-   * it may be in no state to answer, and asking would take its time.
+   * Waits until another member leads the first group in a later term. The old leader is not
+   * queried, because it may be unresponsive and would delay the polling.
    *
    * @param sinceNanos when the fault hit the old leader
    */
@@ -127,16 +127,15 @@ final class FaultedCluster extends ProcessCluster {
     return SuiteAdmin.replicas(view(List.of(node)), "g1").findFirst();
   }
 
-  /** The first group's term as its members know it; the highest. */
+  /** Returns the highest term that a member of the first group reports. */
   long term() {
     return SuiteAdmin.replicas(view(false), "g1").mapToLong(ReplicaStatus::getTerm).max().orElse(0);
   }
 
   /**
-   * Gives a node's folder a file system of its own, in memory, with all that is in it. The node is
-   * stopped for it and started again.
+   * Moves a node's data directory onto a separate tmpfs, which requires restarting the node.
    *
-   * @param roomMib what is left beside what the folder holds
+   * @param roomMib the free space to leave in addition to the existing data
    */
   void moveToSmallDisk(int id, long roomMib) {
     ServerProcess node = node(id);
@@ -155,7 +154,7 @@ final class FaultedCluster extends ProcessCluster {
     awaitHealthy();
   }
 
-  /** The other way round. */
+  /** Reverses {@link #moveToSmallDisk}. */
   void moveBackFromSmallDisk(int id) {
     ServerProcess node = node(id);
     node.end();

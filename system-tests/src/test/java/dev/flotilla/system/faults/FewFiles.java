@@ -56,7 +56,7 @@ final class FewFiles implements FaultCase {
         knock(address);
       }
     }
-    // Now, because the servers close connections that are idle for some seconds.
+    // Measure immediately, because the servers close idle connections after a few seconds.
     limited.forEach(process -> most = Math.max(most, process.openFiles()));
   }
 

@@ -19,10 +19,10 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One client: registers with all conditions, lists by compare-and-set, elements of the ledger; one
- * thing at a time, at a pace that leaves the machine room to fail over. Every second client has an
- * id of its own and sends a command again, under the same number, when it does not know what became
- * of it; the others give up.
+ * A client that records a history of conditional register operations, compare-and-set list appends
+ * and ledger writes. It runs one operation at a time, throttled to leave the machine capacity for a
+ * failover. Every other client has a client id, and retries a command with the same sequence number
+ * if the outcome is unknown. The rest do not retry.
  */
 final class HistoryClient {
   private static final int LANES = 4;
@@ -65,7 +65,7 @@ final class HistoryClient {
     }
   }
 
-  /** Does one thing, and says whether it was answered. */
+  /** Runs one random operation and returns whether it completed. */
   private boolean one() {
     int die = random.nextInt(100);
     if (die < 30) {
@@ -153,7 +153,7 @@ final class HistoryClient {
     };
   }
 
-  /** The last look: waits for an answer as long as it takes, within reason. */
+  /** Performs the final read, retrying for up to 30 seconds. */
   void readRegisterForSure(String key) {
     forSure(key, () -> read(key));
   }
@@ -217,7 +217,7 @@ final class HistoryClient {
       return false;
     }
     if (list.elements().size() >= MAX_LIST) {
-      return true; // the lane moves on when the key's room is used up by reads
+      return true; // the key is replaced once reads have used up its operation budget
     }
     String element = name + "-" + ++written;
     List<String> longer = new ArrayList<>(list.elements());
@@ -248,7 +248,10 @@ final class HistoryClient {
     return list;
   }
 
-  /** Reads an answer to a command; null when it does not say that the command was carried out. */
+  /**
+   * Interprets a command's response. Returns null unless the response says that the command was
+   * executed.
+   */
   @FunctionalInterface
   private interface Reading {
     @Nullable Answer of(PlainHttp.Answer answer);
@@ -272,7 +275,7 @@ final class HistoryClient {
       if (answer != null && (attempt == 1 || answer.status() == 412) && refuses(answer)) {
         pending.refused();
         if (answer.status() == 412) {
-          return true; // somebody else was quicker: an answer like any other
+          return true; // losing a compare-and-set race is a normal result
         }
         all.countRefused();
         return false;
@@ -289,12 +292,12 @@ final class HistoryClient {
     }
   }
 
-  /** The answer says that nothing happened. */
+  /** Returns whether the response says that the command had no effect. */
   private static boolean refuses(PlainHttp.Answer answer) {
     return answer.body().contains("\"outcome\":\"not_applied\"");
   }
 
-  /** A caller's own number of a command, which makes its repetitions harmless. */
+  /** The client id and sequence number that make retries of a command idempotent. */
   private record Identity(String client, long seq) {}
 
   private record Command(
@@ -351,7 +354,7 @@ final class HistoryClient {
     }
   }
 
-  /** Values are told apart by their beginning; the rest is weight. */
+  /** Pads a value to the configured size. The unpadded prefix identifies the value. */
   private String filled(String value) {
     int weight = all.valueBytes() - value.length();
     return weight <= 0 ? value : value + "|" + ".".repeat(weight - 1);

@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Eight clients of the balancer, and everything they were told. */
+/** Eight clients of the balancer, and the recorded history of their operations. */
 final class HistoryClients implements AutoCloseable {
   static final int CLIENTS = 8;
 
@@ -34,8 +34,10 @@ final class HistoryClients implements AutoCloseable {
   private final List<Thread> threads = new ArrayList<>();
 
   /**
-   * @param run makes the keys this run's own
-   * @param valueBytes how large values are at least
+   * Prepares a run without starting the clients.
+   *
+   * @param run a key prefix that is unique to this run
+   * @param valueBytes the minimum value size
    */
   HistoryClients(String balancer, String run, int valueBytes) {
     this.balancer = balancer;
@@ -58,7 +60,7 @@ final class HistoryClients implements AutoCloseable {
     }
   }
 
-  /** Ends the work. Every operation under way gets its answer, or its time is over. */
+  /** Stops the clients, and waits until every operation in flight has completed or timed out. */
   void stop() {
     running.set(false);
     for (Thread thread : threads) {
@@ -72,11 +74,7 @@ final class HistoryClients implements AutoCloseable {
     threads.clear();
   }
 
-  /**
-   * Reads everything once more.
-   *
-   * @return what became of the ledger
-   */
+  /** Reads all keys a final time, and checks them against the ledger of writes. */
   WriteLedger.Findings audit() {
     HistoryClient reader = clients.getFirst();
     registers.used().forEach(reader::readRegisterForSure);

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The keys clients contend for. A search is cheap while a key has few operations and few open ones,
- * so a key that has had its share makes room for the next of its lane.
+ * The keys that clients contend for, one current key per lane. Checking linearizability is cheap
+ * only while a key has few operations and few unknown outcomes, so a lane switches to a new key
+ * when either limit is reached.
  */
 final class KeyLanes {
   private static final int ROOM_LEFT = 24;

@@ -11,7 +11,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.awaitility.Awaitility;
 
-/** One writer whose every write succeeds in the end, and who knows what must be there. */
+/**
+ * A single writer that retries each write until it succeeds, and so knows the expected value of
+ * every key.
+ */
 final class KnownValues implements AutoCloseable {
   private static final int KEYS = 200;
   private static final int VALUE_BYTES = 16 << 10;
@@ -25,12 +28,12 @@ final class KnownValues implements AutoCloseable {
     this.http = new PlainHttp(balancer);
   }
 
-  /** Writes so many values over the keys there are, in turn. */
+  /** Writes {@code count} values, cycling through the keys. */
   void write(int count) {
     for (int i = 0; i < count; i++) {
       String key = "known-" + written % KEYS;
       String value = ++written + "|" + "v".repeat(VALUE_BYTES);
-      // A plain put of the same value again is harmless: nobody else writes here.
+      // Retrying the put is safe because there is no other writer.
       Awaitility.await("written: " + key)
           .pollDelay(Duration.ZERO)
           .pollInterval(Duration.ofMillis(50))
@@ -54,7 +57,7 @@ final class KnownValues implements AutoCloseable {
     }
   }
 
-  /** Reads every value once, with as many attempts as it takes to be answered. */
+  /** Asserts that every key has its expected value, retrying each read until it completes. */
   void assertAllThere() {
     List<String> wrong = new ArrayList<>();
     values.forEach((key, value) -> {

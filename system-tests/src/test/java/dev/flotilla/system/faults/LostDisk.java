@@ -84,7 +84,8 @@ final class LostDisk implements FaultCase {
     List<ReplicaStatus> replicas = cluster.replica(victim).stream().toList();
     assertThat(replicas).as("n" + victim).hasSize(1);
     assertThat(cluster.folder(victim)).isDirectory();
-    // It is a voter by now; before that its leader treated it as an unknown replica.
+    // The node is a voter again by now, but its leader must first have logged it as an unknown
+    // replica.
     String distrust =
         peers.stream()
             .flatMap(peer -> peer.tells(NOT_COUNTED).stream())

@@ -5,7 +5,7 @@ import dev.flotilla.system.cluster.HostTools;
 import dev.flotilla.system.cluster.Namespaces;
 import java.util.Optional;
 
-/** What a fault cannot do without. Whether it is there is found out by doing it. */
+/** A host capability that a fault requires. Its availability is detected by trying to use it. */
 enum Need {
   NAMESPACES("network namespaces"),
   NFT("packet filters (package nftables)"),
@@ -21,7 +21,9 @@ enum Need {
     this.text = text;
   }
 
-  /** What is lacking, and how that showed; empty when nothing is. */
+  /**
+   * Describes the missing capability and the probe's error, or returns empty if it is available.
+   */
   Optional<String> missing(FaultedCluster cluster) {
     Optional<String> why =
         switch (this) {

@@ -10,7 +10,7 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 import org.awaitility.Awaitility;
 
-/** Links that are cut, in one direction or both, leak, or are too thin. */
+/** Network faults: one-way and two-way partitions, packet loss, and low bandwidth. */
 final class NetworkFaults {
   private NetworkFaults() {}
 
@@ -19,7 +19,10 @@ final class NetworkFaults {
     BOTH_WAYS("leader cut off, clients reach it"),
     FROM_LEADER("leader is not heard by its followers"),
     TO_LEADER("leader does not hear its followers"),
-    /** What leaves for a follower is lost on the leader's own host, which then says so. */
+    /**
+     * Blackhole routes on the leader's host drop packets to the followers, so sending fails with a
+     * local error.
+     */
     BLACK_HOLE("leader's routes to its followers are gone");
 
     private final String text;
@@ -45,7 +48,10 @@ final class NetworkFaults {
     return new LeaderCut(Cut.BLACK_HOLE);
   }
 
-  /** The classic: the old leader goes on talking to clients and must not answer them any more. */
+  /**
+   * Partitions the leader from its followers. Clients still reach it, and it must stop serving
+   * them.
+   */
   private static final class LeaderCut implements FaultCase {
     private final Cut cut;
     private int victim;
@@ -100,7 +106,7 @@ final class NetworkFaults {
         assertThat(dropped).as("packets dropped").isPositive();
         seen = dropped + " packets dropped around n" + victim + ", ";
       }
-      // The old leader notices, though nobody can tell it.
+      // The old leader must step down even without learning of its successor.
       Awaitility.await("n" + victim + ", which is cut off, does not lead any more")
           .until(() ->
               cluster
@@ -119,7 +125,7 @@ final class NetworkFaults {
     }
   }
 
-  /** A follower that nobody hears and that hears nobody, clients and balancer included. */
+  /** Isolates a follower from all nodes, clients and the balancer. */
   static final class FollowerCut implements FaultCase {
     private int victim;
     private long oldTerm;
@@ -205,8 +211,8 @@ final class NetworkFaults {
   }
 
   /**
-   * A follower behind a link that carries less than what is written. It falls behind; the leader
-   * keeps a bounded part for it and has a snapshot for it later, and nobody else notices.
+   * Throttles a follower's link below the write rate. The leader must buffer a bounded amount for
+   * it and later send a snapshot, without affecting other nodes or clients.
    */
   static final class ThinLink implements FaultCase {
     private static final long MAX_MORE_HEAP_KIB = 64 << 10;

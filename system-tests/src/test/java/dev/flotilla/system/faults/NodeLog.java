@@ -15,9 +15,9 @@ import java.util.regex.MatchResult;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** What one node says from now on: to its operator, and at WARN and ERROR to its log. */
+/** Reads what a node has printed and logged since this object was created. */
 final class NodeLog {
-  /** As the log's pattern has it: time, level, thread, logger, message. */
+  /** Matches a WARN or ERROR log line: time, level, thread, logger, message. */
   private static final Pattern TROUBLE =
       Pattern.compile("^\\S+ (?:WARN|ERROR) +\\[[^]]*] (\\S+) - (.*)$");
 
@@ -54,7 +54,10 @@ final class NodeLog {
     return new String(bytes, from, bytes.length - from, StandardCharsets.UTF_8);
   }
 
-  /** The first thing it said of the damage; empty when it had nothing to say. */
+  /**
+   * Returns the first printed error, or else the first logged warning or error, or "" if there is
+   * none.
+   */
   String said() {
     String printed = node.printed();
     for (String line :
@@ -76,12 +79,12 @@ final class NodeLog {
     return line.length() <= MAX_CHARS ? line : line.substring(0, MAX_CHARS) + " ...";
   }
 
-  /** The first words that match; empty when none do. */
+  /** Returns the first match of the pattern in the log, if any. */
   Optional<String> tells(Pattern sign) {
     return sign.matcher(text()).results().map(MatchResult::group).findFirst();
   }
 
-  /** What it did about it, as its log tells. */
+  /** Returns the recovery actions that the node has logged. */
   List<String> actions() {
     String text = text();
     Set<String> actions = new LinkedHashSet<>();

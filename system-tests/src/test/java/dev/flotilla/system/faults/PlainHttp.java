@@ -16,8 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * HTTP/1.1 over one kept connection. Sends every request exactly once: a client library that tries
- * again by itself would do things twice that nobody recorded.
+ * An HTTP/1.1 client on one persistent connection that never retries. A library's automatic retries
+ * would execute operations that are missing from the recorded history.
  */
 public final class PlainHttp implements AutoCloseable {
   private static final int MAX_LINE_BYTES = 16 << 10;
@@ -47,7 +47,10 @@ public final class PlainHttp implements AutoCloseable {
     }
   }
 
-  /** Throws whenever the answer did not come whole; the request may then have been carried out. */
+  /**
+   * Sends a request. Throws if the response is missing or incomplete, in which case the request may
+   * have been executed.
+   */
   public Answer send(
       String method, String path, Map<String, String> headers, byte[] body, int timeoutMillis)
       throws IOException {
@@ -124,7 +127,7 @@ public final class PlainHttp implements AutoCloseable {
       try {
         socket.close();
       } catch (IOException e) {
-        // Given up either way.
+        // The socket is discarded anyway.
       }
     }
     socket = null;

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.awaitility.Awaitility;
 
-/** Processes that die or stand still. */
+/** Faults that kill or pause processes. */
 final class ProcessFaults {
   private ProcessFaults() {}
 
@@ -65,7 +65,7 @@ final class ProcessFaults {
     }
   }
 
-  /** All nodes and the balancer, as near to at once as it gets. */
+  /** Kills all nodes and the balancer as simultaneously as possible. */
   static final class KillAll implements FaultCase {
     private int ended;
 
@@ -111,7 +111,10 @@ final class ProcessFaults {
       return ended + " processes ended by signal 9";
     }
 
-    /** Healed means started again and ready: the time until then is the machine's, not ours. */
+    /**
+     * Restarts the processes and waits until they are healthy. Startup time depends on the machine,
+     * so it does not count as recovery time.
+     */
     @Override
     public void heal(FaultedCluster cluster) {
       for (ServerProcess process : all(cluster)) {
@@ -123,7 +126,7 @@ final class ProcessFaults {
     }
   }
 
-  /** The leader stands still and goes on as if nothing had happened. */
+  /** Pauses the leader with SIGSTOP and later resumes it. */
   static final class Pause implements FaultCase {
     private int victim;
     private String outcome = "";

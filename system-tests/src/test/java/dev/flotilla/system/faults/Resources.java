@@ -11,12 +11,15 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the processes hold at a moment. Only processes that live through a fault are compared: what
- * was started again has a different pid.
+ * A snapshot of each process's open files and heap, for detecting leaks. Only processes that
+ * survive a fault are compared, because a restarted process has a different PID.
  */
 final class Resources {
 
-  /** Connections of clients and peers come and go; more than so many more is a leak. */
+  /**
+   * The tolerated growth in open files, since the number of connections fluctuates. More counts as
+   * a leak.
+   */
   private static final int MAX_MORE_FILES = 60;
 
   private static final long MAX_MORE_HEAP_KIB = 64 << 10;
@@ -65,7 +68,9 @@ final class Resources {
     return sum;
   }
 
-  /** Everything that has grown beyond its bound since; empty when nothing has. */
+  /**
+   * Describes each resource whose growth between this snapshot and {@code later} exceeds its limit.
+   */
   List<String> grownUntil(Resources later) {
     List<String> grown = new ArrayList<>();
     byPid.forEach((pid, before) -> {

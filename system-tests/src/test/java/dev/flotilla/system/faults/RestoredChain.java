@@ -32,9 +32,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * What a cut has of a {@link ChainWriter}'s writes, once it is replayed and rebuilt into one group.
+ * The writes of a {@link ChainWriter} that a cut contains after it is replayed and rebuilt into one
+ * group.
  *
- * @param clockSpreadMillis between the times of the groups that were backed up
+ * @param clockSpreadMillis the largest difference between the clocks of the backed-up groups
  */
 record RestoredChain(BitSet numbers, long clockSpreadMillis) {
   private static final String ONE_GROUP =
@@ -50,7 +51,7 @@ record RestoredChain(BitSet numbers, long clockSpreadMillis) {
       """;
 
   /**
-   * @param sent the highest number that was ever sent
+   * Restores the cut and looks up the numbers from 1 to {@code sent}, the highest one ever sent.
    */
   static RestoredChain at(long label, RestorePoint point, Archive archive, Path folder, int sent)
       throws IOException {
@@ -118,7 +119,7 @@ record RestoredChain(BitSet numbers, long clockSpreadMillis) {
     return found.getKvsCount() == 0 ? ByteString.EMPTY : found.getKvs(0).getValue();
   }
 
-  /** The numbers from 1 to this are all there. */
+  /** Returns the largest n such that all numbers from 1 to n are present. */
   int prefix() {
     return numbers.nextClearBit(1) - 1;
   }

@@ -29,11 +29,12 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Leadership leaves a node that runs but is sick, and status names the cause. Each case hits the
- * leader of the moment, while the node of the case before is still recovering.
+ * Tests that leadership moves away from a degraded node (a gray failure), and that the status names
+ * the cause. Each case injects a fault into the current leader while the previous case's node is
+ * still recovering.
  *
  * <p>{@code -Dflotilla.sick=long} keeps the default settings, and also checks the time until the
- * leader has moved and the latency afterwards. That needs a machine with nothing else to do.
+ * leader has moved and the latency afterwards. That requires an idle machine.
  */
 @EnabledOnOs(OS.LINUX)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
@@ -59,7 +60,7 @@ final class SickLeaderIT {
     writers = new TimedWriters(cluster.balancerAddress(), 4, Duration.ofMillis(10));
     if (LONG) {
       cluster.overview();
-      writers.measure(Duration.ofSeconds(30)); // until the code is compiled
+      writers.measure(Duration.ofSeconds(30)); // JIT warm-up
     } else {
       cluster.set(Map.of("degraded-after", "2s"));
     }

@@ -13,14 +13,14 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Three node processes. The clock of n1 is an hour behind and that of n3 an hour ahead. A majority
- * would correct that, so each of the two has a keyspace to itself: etcd and jobs. Slots move only
- * between groups whose clocks agree, so g1 and g2 are on all nodes. The log is small.
+ * Three node processes with a small WAL, where n1's clock is an hour behind and n3's an hour ahead.
+ * A majority would mask the skew, so n1 alone hosts the keyspace etcd, and n3 alone hosts jobs.
+ * Slots move only between groups whose clocks agree, so g1 and g2 are on all nodes.
  */
 final class SkewedCluster extends ProcessCluster {
   static final long WAL_BYTES = 2 << 20;
 
-  /** A {@code backup run} that ends at the latest with the thread that starts it. */
+  /** A {@code backup run} process that does not outlive the thread that starts it. */
   final ServerProcess agent;
 
   SkewedCluster(Path directory, Path target) throws IOException {
@@ -46,7 +46,7 @@ final class SkewedCluster extends ProcessCluster {
     return Stream.concat(nodes().stream(), Stream.of(agent)).toList();
   }
 
-  /** As a node serves it; NaN when it does not answer. */
+  /** Returns the value of a node's metric, or NaN if it is unavailable. */
   double metric(int id, String name) {
     String page = admin().page(httpAddress(id), "/metrics").orElse("");
     Matcher sample = Pattern.compile("(?m)^flotilla_" + name + "\\{.*} (\\S+)$").matcher(page);

@@ -24,10 +24,10 @@ final class Strace {
   }
 
   /**
-   * Attaches. From its return on calls are changed; whether there were any, {@link #injected}
-   * tells.
+   * Attaches strace, and returns once injection is active. {@link #injected} counts the affected
+   * calls.
    *
-   * @param injection what happens to fsync and fdatasync, as in {@code error=EIO}
+   * @param injection the fault for fsync and fdatasync, such as {@code error=EIO}
    */
   static Strace attach(ServerProcess server, String injection, Path folder) {
     try {
@@ -49,20 +49,22 @@ final class Strace {
     }
   }
 
-  /** Whether all its threads are: they are attached to one after the other. */
+  /**
+   * Returns whether all of the process's threads are traced; strace attaches to them one at a time.
+   */
   private static boolean isTraced(long pid) {
     try (Stream<Path> threads = Files.list(Path.of("/proc", Long.toString(pid), "task"))) {
       return threads.allMatch(
           thread -> !HostTools.read(thread.resolve("status")).contains("TracerPid:\t0\n"));
     } catch (IOException | UncheckedIOException e) {
-      return false; // one of them has ended meanwhile
+      return false; // a thread exited meanwhile
     }
   }
 
   /**
-   * Makes the fsyncs of a process of ours fail, as the faults do to a node's.
+   * Checks that strace can inject fsync failures on this machine, using a throwaway process.
    *
-   * @throws RuntimeException or AssertionError when that is not possible here
+   * @throws RuntimeException or AssertionError if it cannot
    */
   static void tryIt(Path folder) {
     try {
@@ -108,7 +110,7 @@ final class Strace {
         .start();
   }
 
-  /** How many calls it has changed. */
+  /** Returns the number of system calls that were failed or delayed. */
   long injected() {
     return HostTools.read(log)
         .lines()

@@ -5,10 +5,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** When each group answered with success. Safe for several threads. */
+/** Records the times of each group's successful operations. Thread-safe. */
 final class SuccessTimeline {
 
-  /** A success: times of one monotonic clock. */
+  /** Both times come from the same monotonic clock. */
   private record Success(long callNanos, long returnNanos) {}
 
   private final Map<String, List<Success>> byGroup = new HashMap<>();
@@ -35,9 +35,8 @@ final class SuccessTimeline {
   }
 
   /**
-   * From a moment until every group has answered something that was asked after it.
-   *
-   * @return -1 while one has not
+   * Returns the time from {@code sinceNanos} until every group has completed an operation that
+   * began after it, or -1 if some group has not yet.
    */
   synchronized long recoveryNanos(int groups, long sinceNanos) {
     if (byGroup.size() < groups) {

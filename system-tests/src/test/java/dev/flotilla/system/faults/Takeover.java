@@ -4,15 +4,15 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The first group's leadership on its way from one node to another.
+ * A leader change in the first group.
  *
- * @param from who led
- * @param to who leads
- * @param nanos between the blow and the moment the new leader was seen
+ * @param from the old leader
+ * @param to the new leader
+ * @param nanos the time from the fault until the new leader was observed
  */
 record Takeover(int from, long oldTerm, int to, long newTerm, long nanos) {
 
-  /** The specification's second, and what a machine may need that does other things too. */
+  /** The specification allows one second. The rest is slack for a busy machine. */
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @Override

@@ -25,7 +25,7 @@ final class TimedWriters implements AutoCloseable {
   private final AtomicInteger failures = new AtomicInteger();
   private volatile boolean closed;
 
-  /** The latencies are of the writes that succeeded. */
+  /** Write statistics for an interval. The latencies cover only successful writes. */
   record Sample(int writes, int failed, double p50Millis, double p99Millis) {
     @Override
     public String toString() {
@@ -39,9 +39,7 @@ final class TimedWriters implements AutoCloseable {
     }
   }
 
-  /**
-   * @param pause of a client between two writes
-   */
+  /** Starts the clients, each of which waits for {@code pause} between writes. */
   TimedWriters(String balancer, int clients, Duration pause) {
     for (int client = 0; client < clients; client++) {
       threads.execute(() -> write(balancer, pause));
@@ -73,7 +71,7 @@ final class TimedWriters implements AutoCloseable {
     }
   }
 
-  /** Of the writes that have ended since the last call. */
+  /** Returns the statistics of the writes that have completed since the last call. */
   Sample take() {
     long[] nanos =
         Stream.generate(latencies::remove)
@@ -88,7 +86,9 @@ final class TimedWriters implements AutoCloseable {
             count, failures.getAndSet(0), nanos[count / 2] / 1e6, nanos[count * 99 / 100] / 1e6);
   }
 
-  /** Of the writes that end in the coming time. */
+  /**
+   * Waits for the given time, and returns the statistics of the writes that completed meanwhile.
+   */
   Sample measure(Duration time) throws InterruptedException {
     take();
     Thread.sleep(time);

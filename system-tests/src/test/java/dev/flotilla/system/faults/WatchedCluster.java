@@ -20,7 +20,9 @@ import java.util.Map;
 import java.util.Objects;
 import org.awaitility.Awaitility;
 
-/** Node processes and a balancer, as an operator watches them while nodes are sick. */
+/**
+ * Node processes and a balancer, with the views that an operator uses to monitor unhealthy nodes.
+ */
 final class WatchedCluster extends ProcessCluster {
   private static final int TIMEOUT_MILLIS = 30_000;
 
@@ -29,7 +31,9 @@ final class WatchedCluster extends ProcessCluster {
   }
 
   /**
-   * @param groups the nodes of g1, g2 and so on, each as in {@code n1, n2, n3}
+   * Starts the cluster and waits until it is ready.
+   *
+   * @param groups the nodes of g1, g2 and so on, each in the form {@code n1, n2, n3}
    */
   static WatchedCluster start(Path directory, int size, List<String> groups) throws IOException {
     ClusterBuilder builder =
@@ -78,7 +82,7 @@ final class WatchedCluster extends ProcessCluster {
         .toList();
   }
 
-  /** As {@code flotilla placement set}. */
+  /** Changes placement settings, like {@code flotilla placement set}. */
   void set(Map<String, String> settings) throws IOException {
     call("POST", "/api/placement", Json.MAPPER.writeValueAsString(settings));
   }

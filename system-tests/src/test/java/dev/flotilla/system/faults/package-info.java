@@ -1,7 +1,7 @@
 /**
- * Real faults in real processes: nodes of the built distribution in network namespaces of their
- * own, clients that record what they were told, one fault at a time, and a verdict by the history
- * checker. {@code FaultSuiteIT} says how to run the long form.
+ * Fault injection tests on real processes. Nodes of the built distribution run in separate network
+ * namespaces and get one fault at a time, while clients record a history for the history checker.
+ * {@code FaultSuiteIT} explains how to run the long form.
  */
 @NullMarked
 package dev.flotilla.system.faults;

@@ -13,8 +13,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A machine with its own address, processes and copy-on-write system directories, and without Java.
- * The scripts in {@code resources/machines} boot it, and stand in for systemd and SSH.
+ * A simulated machine with a separate address, processes and copy-on-write system directories, and
+ * without Java. The scripts in {@code resources/machines} boot it and emulate systemd and SSH.
  */
 final class LinuxMachine {
   private static final Path SCRIPTS = Path.of("src/test/resources/machines").toAbsolutePath();
@@ -44,7 +44,7 @@ final class LinuxMachine {
     return running != null;
   }
 
-  /** Starts the machine and its enabled services. It ends with this JVM at the latest. */
+  /** Starts the machine and its enabled services. The machine does not outlive this JVM. */
   void boot() {
     List<String> command = new ArrayList<>(network);
     command.addAll(List.of("unshare", "--mount", "--propagation=private", "--kill-child"));
@@ -93,7 +93,7 @@ final class LinuxMachine {
     return ran.text();
   }
 
-  /** Kills all processes at once. The disk stays. */
+  /** Kills all of the machine's processes and keeps its disk. */
   void kill() {
     if (running != null) {
       HostTools.run("rm", "-f", disk.resolve("pid").toString());

@@ -29,7 +29,8 @@ import org.openqa.selenium.support.ui.ExpectedConditions;
 import org.openqa.selenium.support.ui.WebDriverWait;
 
 /**
- * The operator's commands and the dashboard work without any one machine, or say why they need it.
+ * Tests that the CLI and the dashboard work while any one machine is down, or explain why they need
+ * it.
  */
 final class MachineDownIT {
   private static final Path COMMANDS = Path.of("src/test/resources/machines/commands.txt");
@@ -40,8 +41,8 @@ final class MachineDownIT {
       "up|start|stop|demo|node|balancer|chaos .*|bench|simulate|completion|cert .*|backup key|setup (create|install|add)";
 
   /**
-   * These commands connect like a sibling in the list, or ThreeMachinesIT runs them without a
-   * machine.
+   * These commands connect like a related command in {@code COMMANDS}, or ThreeMachinesIT runs them
+   * with a machine down.
    */
   private static final String COVERED = "access .*|backup run|setup remove";
 
@@ -51,8 +52,8 @@ final class MachineDownIT {
   @BeforeAll
   static void start() throws IOException {
     cluster = ThreeMachines.start(folder);
-    // The start cache of short commands, which `flotilla rehearse` would make with a cluster of its
-    // own.
+    // Build the CDS archive for short commands. `flotilla rehearse` would start another cluster to
+    // do so.
     cluster.operate(
         "FLOTILLA_JAVA_OPTS=-XX:ArchiveClassesAtExit=/opt/flotilla/command.jsa flotilla rehearse-commands >/dev/null");
   }

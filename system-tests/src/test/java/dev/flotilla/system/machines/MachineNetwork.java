@@ -7,8 +7,9 @@ import dev.flotilla.system.cluster.Namespaces;
 import java.util.List;
 
 /**
- * The network of {@link ThreeMachines} without any program, so that another server can run in it
- * for comparison. The test's own process reaches every address. A JVM can have one at a time.
+ * The network of {@link ThreeMachines} without any processes, so that a competing server can run in
+ * it for comparison. The test process can reach every address. A JVM can have only one such network
+ * at a time.
  */
 public final class MachineNetwork implements AutoCloseable {
   /** The machine that replaces one of the machines 1 to 3. */
@@ -34,7 +35,7 @@ public final class MachineNetwork implements AutoCloseable {
     return namespaces.address(machine);
   }
 
-  /** The words to put before a command, so that it runs at the machine's address. */
+  /** Returns the prefix that runs a command in the machine's network namespace. */
   public List<String> inside(int machine) {
     return namespaces.inside(machine);
   }
@@ -54,7 +55,7 @@ public final class MachineNetwork implements AutoCloseable {
     }
   }
 
-  /** Ends all cuts. */
+  /** Removes all partitions. */
   public void heal() {
     for (int machine = 1; machine <= OPERATOR; machine++) {
       namespaces.letThrough(machine);

@@ -125,7 +125,10 @@ public final class ThreeMachines implements AutoCloseable {
     return machine(OPERATOR).attempt(inShell(command));
   }
 
-  /** Only the page's addresses and architecture are replaced. */
+  /**
+   * Builds the shell script for a command, replacing only the page's addresses and CPU
+   * architecture.
+   */
   private String inShell(String command) {
     return ("set -e\n" + String.join("\n", shellState) + "\n" + command)
         .replace("10.0.0.", address(1).replaceFirst("1$", ""))

@@ -147,7 +147,7 @@ final class ThreeMachinesIT {
           inShop
               + "sed -i 's/10.0.0.33/10.0.0.3/; s/:6379/:6380/g' cluster.yaml; flotilla setup create");
       installs.forEach(cluster::operate);
-      // Tokens beside empty nodes are what the loss of all disks leaves.
+      // An existing token with empty nodes looks like a cluster that has lost all of its disks.
       cluster.operate("echo earlier >shop/tls/root.token");
       assertRefused(
           cluster, inShop + "flotilla setup finish --timeout 1s", 78, "initialised before");
@@ -158,7 +158,7 @@ final class ThreeMachinesIT {
           .isEqualTo("OK\n");
       cluster.operate("flotilla nodes --cluster shop/cluster.yaml");
 
-      // The operator loses the directory, with the authority and both tokens.
+      // The operator loses the directory that holds the CA and both tokens.
       String earlier = "REDISCLI_AUTH=" + cluster.token() + " ";
       cluster.operate(
           "rm -r shop; "

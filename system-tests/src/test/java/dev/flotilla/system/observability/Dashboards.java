@@ -22,13 +22,12 @@ final class Dashboards {
 
   private Dashboards() {}
 
-  /** One file. */
   record Dashboard(Path file, JsonNode json) {
     String uid() {
       return json.path("uid").asString();
     }
 
-    /** Rows left out, for they only hold the others together. */
+    /** Returns the panels, except for rows, which only group other panels. */
     List<JsonNode> panels() {
       List<JsonNode> panels = new ArrayList<>();
       for (JsonNode panel : json.path("panels")) {
@@ -41,13 +40,13 @@ final class Dashboards {
   }
 
   /**
-   * An expression of a dashboard.
+   * A PromQL expression in a dashboard.
    *
-   * @param where the dashboard and the panel, or whatever else asks
-   * @param panel false when a variable or an annotation asks
+   * @param where the dashboard and the panel, variable or annotation that contains the expression
+   * @param panel false if the expression belongs to a variable or an annotation
    */
   record Expression(String where, boolean panel, String text) {
-    /** With values in place of the dashboard's variables, as Grafana sends it. */
+    /** Returns the expression with its variables substituted, as Grafana would send it. */
     String filled() {
       return VARIABLE
           .matcher(text)
@@ -73,7 +72,7 @@ final class Dashboards {
     return dashboards;
   }
 
-  /** Of all panels, annotations and variables. */
+  /** Returns the expressions of all panels, annotations and variables. */
   static List<Expression> expressions() throws IOException {
     List<Expression> expressions = new ArrayList<>();
     for (Dashboard dashboard : all()) {
@@ -126,7 +125,10 @@ final class Dashboards {
     return braced == null ? plain : braced;
   }
 
-  /** {@code label_values} is Grafana's own and not PromQL. */
+  /**
+   * Extracts the selector from a call of {@code label_values}, which is a Grafana function and not
+   * PromQL.
+   */
   private static String asked(String query) {
     Matcher labelValues = LABEL_VALUES.matcher(query);
     if (!labelValues.matches()) {

@@ -23,7 +23,10 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.awaitility.Awaitility;
 
-/** What Prometheus would get from a cluster that runs, by the job and the address of the target. */
+/**
+ * The metrics that Prometheus would scrape from a running cluster, with each target's job and
+ * address.
+ */
 public record LiveScrape(List<Target> targets) {
 
   /**
@@ -38,7 +41,7 @@ public record LiveScrape(List<Target> targets) {
     }
   }
 
-  /** Asks every node and the balancer. */
+  /** Scrapes every node and the balancer. */
   public static LiveScrape of(ClusterConfig config) throws IOException, InterruptedException {
     List<Target> targets = new ArrayList<>();
     try (HttpClient http = HttpClient.newHttpClient()) {
@@ -50,7 +53,7 @@ public record LiveScrape(List<Target> targets) {
     return new LiveScrape(targets);
   }
 
-  /** Makes the cluster know a target of backups, because some metrics exist only for one. */
+  /** Registers a backup target, because some metrics exist only per target. */
   public static void addBackupTarget(ClusterConfig config) throws IOException {
     try (Network network = new Network(1);
         GrpcClusterSource source =
@@ -64,7 +67,7 @@ public record LiveScrape(List<Target> targets) {
     }
   }
 
-  /** Sets a quota, because some metrics exist only for one, and waits until they are there. */
+  /** Sets a quota and waits for the metrics that exist only per quota. */
   public static void addQuota(ClusterConfig config) {
     String balancer = "http://" + config.balancer().advertise();
     CommandRun run = new CommandRun();
@@ -77,7 +80,10 @@ public record LiveScrape(List<Target> targets) {
         .until(() -> of(config).names().contains("flotilla_quota_refused_writes_total"));
   }
 
-  /** The same for sites. The nodes must be in the zones east, central and west. */
+  /**
+   * Configures sites and waits for their metrics. The nodes must be in the zones east, central and
+   * west.
+   */
   public static void addSites(ClusterConfig config) {
     String balancer = "http://" + config.balancer().advertise();
     CommandRun run = new CommandRun();
@@ -112,10 +118,10 @@ public record LiveScrape(List<Target> targets) {
   }
 
   /**
-   * Each sample as a series of a rule test that stays as it is: with the labels that Prometheus
-   * adds, and {@code up}. What is no number is left out.
+   * Converts each sample to a constant input series for a promtool rule test, with the labels that
+   * Prometheus adds, plus {@code up}. NaN and -Inf samples are omitted.
    *
-   * @param steps how often each is repeated
+   * @param steps how many times each value is repeated
    */
   List<Map<String, String>> series(int steps) {
     List<Map<String, String>> series = new ArrayList<>();

@@ -6,18 +6,20 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Names of metrics: those a PromQL expression asks for, and those a scrape brings.
+ * Extracts metric names from PromQL expressions and from Prometheus scrapes.
  *
- * <p>An expression is read word by word. What is left when texts, numbers, ranges, matchers, lists
- * of labels, operators and functions are gone are names. It need not be valid: promtool judges
- * that.
+ * <p>In an expression, every token is a metric name unless it is a string, number, range, matcher,
+ * label list, operator or function. Syntax is not validated here; promtool does that.
  */
 final class MetricNames {
-  /** A list of labels in parentheses may follow them. */
+  /** The keywords that may be followed by a parenthesized label list. */
   private static final Set<String> BEFORE_LABELS =
       Set.of("by", "without", "on", "ignoring", "group_left", "group_right");
 
-  /** Operators, and aggregations, which need not stand right before a parenthesis. */
+  /**
+   * Operators and aggregations. Unlike functions, these need not be directly followed by a
+   * parenthesis.
+   */
   private static final Set<String> WORDS =
       Set.of(
           "and",
@@ -49,14 +51,17 @@ final class MetricNames {
     this.text = text;
   }
 
-  /** Every metric that the expression selects, recorded ones included. */
+  /** Returns every metric that the expression selects, including those of recording rules. */
   static SortedSet<String> ofExpression(String expression) {
     MetricNames names = new MetricNames(expression);
     names.read();
     return names.names;
   }
 
-  /** Every name in Prometheus' text format; of a histogram, those of its buckets, count and sum. */
+  /**
+   * Returns every name in a text-format scrape. A histogram contributes its bucket, count and sum
+   * series.
+   */
   static SortedSet<String> ofScrape(String scrape) {
     SortedSet<String> names = new TreeSet<>();
     scrape
@@ -111,7 +116,7 @@ final class MetricNames {
     }
   }
 
-  /** The next character that is no space; a space at the end. */
+  /** Returns the next non-whitespace character, or a space at the end of the input. */
   private char afterSpace() {
     int ahead = at;
     while (ahead < text.length() && Character.isWhitespace(text.charAt(ahead))) {
@@ -120,7 +125,7 @@ final class MetricNames {
     return ahead < text.length() ? text.charAt(ahead) : ' ';
   }
 
-  /** Texts inside may hold the closing character. */
+  /** Skips past the closing character, ignoring occurrences inside strings. */
   private void skipTo(char closing) {
     while (at < text.length() && text.charAt(at) != closing) {
       char next = text.charAt(at);
@@ -147,7 +152,7 @@ final class MetricNames {
     }
   }
 
-  /** {@code $name} or <code>${name}</code>, a variable of a dashboard. */
+  /** Skips a dashboard variable, {@code $name} or <code>${name}</code>. */
   private void skipVariable() {
     at++;
     if (at < text.length() && text.charAt(at) == '{') {
@@ -157,7 +162,7 @@ final class MetricNames {
     }
   }
 
-  /** Durations too. */
+  /** Skips a number or a duration. */
   private void skipNumber() {
     while (at < text.length() && (isNamePart(text.charAt(at)) || text.charAt(at) == '.')) {
       at++;

@@ -25,8 +25,8 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Rules, their tests, dashboards and the runbook fit together. Whether the expressions are valid
- * and find anything is {@link ObservabilityIT}'s to say.
+ * Checks that the Prometheus rules, their tests, the dashboards and the runbook are consistent.
+ * {@link ObservabilityIT} checks that the expressions are valid and return data.
  */
 class ObservabilityFilesTest {
   private static final Path RUNBOOK = RuleFiles.ROOT.resolve("docs/operate/runbook.md");
@@ -34,7 +34,7 @@ class ObservabilityFilesTest {
   private static final Pattern ALERT = Pattern.compile("\\bFlotilla[A-Z]\\w+");
   private static final Pattern TEMPLATE = Pattern.compile("\\{\\{.*?\\}\\}");
 
-  /** Series that a server makes of what it scrapes, which no scrape brings. */
+  /** Series that Prometheus generates instead of scraping them. */
   static final Set<String> MADE_BY_PROMETHEUS = Set.of("up", "ALERTS");
 
   private static Set<String> names(List<Rule> rules) {
@@ -170,7 +170,7 @@ class ObservabilityFilesTest {
         .allSatisfy(name -> assertThat(name).matches("(flotilla|jvm|process)_[a-z0-9_]+"));
   }
 
-  /** What rules and dashboards together ask a scrape for. */
+  /** Returns the names of the scraped metrics that rules and dashboards query. */
   static Set<String> namesAskedFor() throws IOException {
     Set<String> names = new TreeSet<>();
     for (Rule rule : RuleFiles.rules()) {

@@ -28,9 +28,9 @@ import org.junit.jupiter.api.io.TempDir;
 import org.yaml.snakeyaml.Yaml;
 
 /**
- * Rules and dashboards against a cluster that runs: every name they ask for is in its scrape, and
- * every panel finds series with the labels it goes by. What promtool judges is skipped where there
- * is none.
+ * Checks Prometheus rules and dashboards against a running cluster: every metric that they query is
+ * exported, and every panel finds series with the labels that it uses. Checks that need promtool
+ * are skipped if it is not installed.
  */
 class ObservabilityIT {
   /** Forty steps of 15 s: every window of a panel has samples. */
@@ -60,7 +60,7 @@ class ObservabilityIT {
     LiveScrape.addBackupTarget(config);
     LiveScrape.addQuota(config);
     LiveScrape.addSites(config);
-    // Pauses are there to be measured once there was one.
+    // The GC pause metrics appear only after the first collection.
     System.gc();
   }
 
@@ -92,7 +92,7 @@ class ObservabilityIT {
     return arguments;
   }
 
-  /** A scrape that has what appears with use only. */
+  /** Waits for a scrape that includes the lazily registered metrics. */
   private static LiveScrape usedScrape() {
     return Awaitility.await("a collection was noticed")
         .atMost(Duration.ofSeconds(60))
@@ -129,7 +129,7 @@ class ObservabilityIT {
     for (LiveScrape.Target target : LiveScrape.of(config).targets()) {
       Files.writeString(file, target.text());
       Promtool.Ran ran = promtool.run(List.of("check", "metrics"), file);
-      // It also has opinions on names, some of which are Micrometer's; those do not fail.
+      // Tolerate promtool's lint warnings about metric names, some of which come from Micrometer.
       assertThat(ran.exitCode()).as("%s:%n%s", target.instance(), ran.output()).isIn(0, LINT_ONLY);
     }
   }
@@ -138,7 +138,7 @@ class ObservabilityIT {
   void configurationsAreValid() throws IOException, InterruptedException {
     assertPasses(
         List.of("check", "config", RuleFiles.FOLDER.resolve("prometheus-local.yml").toString()));
-    // Its certificates exist in the container only.
+    // Check only the syntax, because the certificates exist only in the container.
     assertPasses(
         List.of(
             "check",

@@ -11,14 +11,15 @@ import java.util.concurrent.TimeUnit;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** Prometheus' own judge of rules; Debian's package {@code prometheus} has it. */
+/**
+ * Runs promtool, the rule checker of Prometheus. Debian's {@code prometheus} package contains it.
+ */
 record Promtool(Path program) {
   private static final long TIMEOUT_SECONDS = 120;
 
-  /** What it printed, and how it ended. */
   record Ran(int exitCode, String output) {}
 
-  /** The one on the PATH. */
+  /** Finds promtool on the PATH. */
   static Optional<Promtool> find() {
     String path = System.getenv("PATH");
     if (path == null) {
@@ -32,16 +33,12 @@ record Promtool(Path program) {
         .map(Promtool::new);
   }
 
-  /** Runs it in the repository's root, to its end. */
+  /** Runs promtool in the repository root and waits for it to exit. */
   Ran run(List<String> arguments) throws IOException, InterruptedException {
     return run(arguments, null);
   }
 
-  /**
-   * The same.
-   *
-   * @param input what it reads; null for nothing
-   */
+  /** Runs promtool with the file as its standard input, or with empty input if the file is null. */
   Ran run(List<String> arguments, @Nullable Path input) throws IOException, InterruptedException {
     List<String> command = new ArrayList<>(List.of(program.toString()));
     command.addAll(arguments);

@@ -13,7 +13,7 @@ import org.yaml.snakeyaml.LoaderOptions;
 import org.yaml.snakeyaml.Yaml;
 import org.yaml.snakeyaml.constructor.SafeConstructor;
 
-/** What stands in {@code deploy/prometheus}: configurations, rules, and the rules' tests. */
+/** Reads the configurations, rules and rule tests in {@code deploy/prometheus}. */
 final class RuleFiles {
   static final Path ROOT = Path.of("..").toAbsolutePath().normalize();
   static final Path FOLDER = ROOT.resolve("deploy/prometheus");
@@ -21,10 +21,10 @@ final class RuleFiles {
   private RuleFiles() {}
 
   /**
-   * A rule.
+   * An alerting or recording rule.
    *
-   * @param group the rule group it stands in
-   * @param pendingPeriod how long the expression must hold, as in 5m; empty for none
+   * @param group the enclosing rule group
+   * @param pendingPeriod how long the expression must hold, such as 5m, or empty if unset
    */
   record Rule(
       String group,
@@ -36,9 +36,9 @@ final class RuleFiles {
       Map<String, String> annotations) {}
 
   /**
-   * One look at an alert in a test.
+   * One check of an alert in a rule test.
    *
-   * @param fires how many instances of it are expected to fire
+   * @param fires how many instances of the alert are expected to fire
    */
   record AlertCase(Path file, String alert, int fires) {}
 

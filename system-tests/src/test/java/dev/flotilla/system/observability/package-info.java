@@ -1,6 +1,6 @@
 /**
- * Keeps what watches the cluster true: every alert is tested and has its section in the runbook,
- * and every rule and every dashboard asks for series that a running cluster has.
+ * Tests the monitoring configuration: every alert has a test and a runbook section, and every rule
+ * and dashboard queries series that a running cluster exports.
  */
 @NullMarked
 package dev.flotilla.system.observability;

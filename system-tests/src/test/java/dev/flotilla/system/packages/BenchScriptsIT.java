@@ -20,8 +20,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.FieldSource;
 
 /**
- * The scripts of docs/internals/measuring.md, at sizes whose figures mean nothing. No speed is
- * asserted.
+ * Smoke-tests the scripts of docs/internals/measuring.md at sizes too small for meaningful results.
+ * Performance is not asserted.
  */
 @EnabledOnOs(OS.LINUX)
 final class BenchScriptsIT {
@@ -74,7 +74,7 @@ final class BenchScriptsIT {
         .allMatch(script -> OTHERS.stream().anyMatch(other -> other.command.startsWith(script)));
   }
 
-  /** The older subcommands of the runner have a script that only calls them. */
+  /** Maps a {@code bench/run} subcommand to its wrapper script, if it has one. */
   private static String script(String command) {
     return command.equals("bench/run moves")
         ? "bench/compare/run moves"
@@ -82,7 +82,7 @@ final class BenchScriptsIT {
             "^bench/run (compare|scale|transfer|watching|backup|large)$", "bench/$1/run");
   }
 
-  /** The exit code is left alone, because it also depends on processor times. */
+  /** The exit code is not checked, because it also depends on CPU times. */
   @Test
   void aGroupIsLoadedRestartedReadAndCopiedWithinItsMemory() throws Exception {
     Workplace.Result result = attempt(LARGE);
@@ -105,7 +105,8 @@ final class BenchScriptsIT {
 
   private Workplace.Result attempt(String command) throws IOException, InterruptedException {
     String line = command.replace("PORT", String.valueOf(FreePorts.base()));
-    // A script builds what it lacks, with a collector that may clash with the running Maven's.
+    // A script may run a build whose garbage collector option conflicts with the inherited
+    // MAVEN_OPTS.
     Map<String, String> variables =
         Map.of("JAVA_HOME", System.getProperty("java.home"), "MAVEN_OPTS", "");
     return new Workplace(folder, variables).attempt("sh", "-c", "exec \"$0\"/" + line, CHECKOUT);

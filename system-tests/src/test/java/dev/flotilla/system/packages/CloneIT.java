@@ -21,7 +21,10 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a user does with a fresh clone and Maven. Changes that are not committed are not in it. */
+/**
+ * Follows a user's steps with a fresh clone and Maven. The clone does not include uncommitted
+ * changes.
+ */
 @EnabledOnOs(OS.LINUX)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 final class CloneIT {
@@ -75,7 +78,10 @@ final class CloneIT {
     }
   }
 
-  /** Not first, because it leaves a build. {@link PackagesIT} tests what is in the packages. */
+  /**
+   * Must not run first, because the first test needs an unbuilt clone. {@link PackagesIT} tests the
+   * contents of the packages.
+   */
   @Test
   @Order(2)
   void oneCommandBuildsThePackages() throws Exception {
@@ -101,8 +107,8 @@ final class CloneIT {
   }
 
   /**
-   * A local repository with links into the user's, so that nothing is downloaded again, and the
-   * user's does not get the client of this test.
+   * Creates a local Maven repository that links into the user's repository. This avoids downloading
+   * everything again, and keeps this test's client out of the user's repository.
    */
   private static Path repositoryWithoutFlotilla() throws IOException {
     Path users =

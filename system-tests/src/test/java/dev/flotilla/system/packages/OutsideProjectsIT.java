@@ -38,10 +38,10 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.Logger;
 
 /**
- * Other people's programs, with the client and the starter from the Maven repository of this build.
- * JAVA_21_HOME names a JDK 21. The oldest and the newest Spring Boot run on that; {@code
- * -Dflotilla.matrix} runs every supported one on both Javas, and {@code
- * -Dflotilla.matrix=4.0.0,4.2.1} the named ones.
+ * Tests external programs that use the client and the starter from this build's Maven repository.
+ * By default, the oldest and the newest Spring Boot run on the JDK 21 in JAVA_21_HOME. {@code
+ * -Dflotilla.matrix} runs every supported version on both that JDK and the current one, and {@code
+ * -Dflotilla.matrix=4.0.0,4.2.1} runs the listed versions.
  */
 final class OutsideProjectsIT {
   private static final List<String> BOOTS = List.of("3.5.16", "4.0.10", "4.1.3", "4.2.0");
@@ -56,7 +56,7 @@ final class OutsideProjectsIT {
   private static SmallCluster cluster;
   private static String version;
 
-  /** May use the keys below shop/ only. */
+  /** A token that is restricted to the prefix shop/. */
   private static String token;
 
   @BeforeAll
@@ -85,7 +85,10 @@ final class OutsideProjectsIT {
     cluster.close();
   }
 
-  /** Word for word, straight to the nodes, on the Java that warns the most. */
+  /**
+   * Runs the program verbatim, connected directly to the nodes, on the Java version that prints the
+   * most warnings.
+   */
   @Test
   void theReadmesProgramNeedsTwoJarsAndPrintsNoWarning(@TempDir Path folder) throws Exception {
     Files.writeString(
@@ -161,7 +164,7 @@ final class OutsideProjectsIT {
     }
   }
 
-  /** The jar has its own gRPC and Netty, which find their parts for TLS by name. */
+  /** The jar shades gRPC and Netty, which load their TLS components by name. */
   @Test
   void theSameJarsLogInWithATokenAndWithCertificates(@TempDir Path folder) throws Exception {
     try (SmallCluster secured = SmallCluster.secured(folder, "user/ann", "client/shop")) {
@@ -191,7 +194,10 @@ final class OutsideProjectsIT {
     }
   }
 
-  /** Also with a Micrometer on the class path, which the client's module does not read at first. */
+  /**
+   * Runs with and without Micrometer on the class path, which the client's module does not read by
+   * default.
+   */
   @Test
   void aModuleThatRequiresOnlyTheClientRuns(@TempDir Path folder) throws Exception {
     Files.writeString(
@@ -258,7 +264,7 @@ final class OutsideProjectsIT {
               .results()
               .map(line -> Pattern.quote(line.group(1)))
               .collect(Collectors.joining("|"));
-      // A library may have moved another one into its own packages.
+      // A library may itself have shaded another library.
       String named =
           "dev\\.flotilla\\.shaded\\.(proto|%s)(\\.(?!shaded|thirdparty|repackaged|org\\b|com\\b)\\w+)*"
               .formatted(libraries);
@@ -377,8 +383,9 @@ final class OutsideProjectsIT {
   }
 
   /**
-   * The class path that Maven gives the project. It has a local repository of its own, because the
-   * user's would keep the client of this build for ever. What the user's has is not downloaded.
+   * Returns the project's class path as resolved by Maven. Uses a separate local repository,
+   * because the user's repository would cache this build's client forever. Artifacts that the
+   * user's repository has are not downloaded.
    */
   private static String resolve(Workplace project, String boot) throws Exception {
     Path local = Path.of("target/outside-repository").toAbsolutePath();
@@ -407,7 +414,10 @@ final class OutsideProjectsIT {
     return program.group(1);
   }
 
-  /** In the syntax of Java 21, with the token, and with keys that the token may use. */
+  /**
+   * Returns the README's program, adapted to Java 21, the token and a key prefix that the token may
+   * use.
+   */
   private static String readmesProgramBelow(String prefix) throws IOException {
     String connect =
         "FlotillaClient.builder(\"%s\").token(\"%s\").connect()".formatted(cluster.balancer, token);
@@ -419,7 +429,9 @@ final class OutsideProjectsIT {
         + "}";
   }
 
-  /** Enables access, and returns the token of a user who has the keys below shop/. */
+  /**
+   * Enables access control and returns the token of a user who may read and write the prefix shop/.
+   */
   private static String addAnn(Path folder, String options) throws IOException {
     Path root =
         Files.writeString(folder.resolve("root.token"), tokenIn(access("enable " + options)));

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The files of deploy/packages/build.sh, made from the jars of this build. */
+/** Tests the packages that deploy/packages/build.sh makes from the jars of this build. */
 @EnabledOnOs(OS.LINUX)
 final class PackagesIT {
   private static final String INSTALL = "docs/start/install.md";
@@ -44,7 +44,9 @@ final class PackagesIT {
   private static Path unpacked;
   private static Workplace tools;
 
-  /** What a user's machine has: neither Maven nor a chosen Java. */
+  /**
+   * The environment of a user's machine, without Maven or Java on the PATH and without JAVA_HOME.
+   */
   private static Map<String, String> userEnvironment;
 
   @BeforeAll
@@ -76,7 +78,7 @@ final class PackagesIT {
     assertThat(steps).hasSize(2).last().asString().endsWith(" up");
     upAndTheReadmesCalls(user, unpacked.resolveSibling(steps.getLast().replace(" up", "")), "");
 
-    // Encryption is among the libraries in lib/backup.
+    // This command needs the encryption library in lib/backup.
     user.run(unpacked.resolve("flotilla"), "backup", "key", "create", "key.json");
     assertThat(folder.resolve("key.json")).isNotEmptyFile();
   }
@@ -235,7 +237,7 @@ final class PackagesIT {
         .startsWith("flotilla ");
   }
 
-  /** By their headers, because the script goes by their names. */
+  /** Checks the ELF headers, because the build script selects the libraries only by name. */
   @Test
   void everyNativeLibraryIsForThisPlatform() throws IOException {
     short machine = machineOf(Files.newInputStream(Path.of("/proc/self/exe")));
@@ -346,7 +348,10 @@ final class PackagesIT {
         : steps;
   }
 
-  /** Runs steps in one shell, in a folder that has the packages. Their / is {@code root}. */
+  /**
+   * Runs the steps in one shell, in a directory that contains the packages. Absolute paths in the
+   * steps are redirected below {@code root}.
+   */
   private static void asRoot(Path root, Path folder, List<String> steps) throws Exception {
     for (String glob : List.of("*-jre.tar.gz", "*.deb")) {
       Path file = only(packages, glob);
@@ -368,7 +373,7 @@ final class PackagesIT {
     assertThat(Files.getAttribute(root.resolve(file), "unix:uid")).as(file).hasToString(account[2]);
   }
 
-  /** As much of a system as dpkg and useradd need. */
+  /** Creates the minimal root file system that dpkg and useradd need. */
   private static Path emptySystem(Path folder) throws IOException {
     Path root = folder.resolve("system");
     for (String name : List.of("etc", "var/lib/dpkg/info", "var/lib/dpkg/updates")) {
@@ -380,7 +385,9 @@ final class PackagesIT {
     return root;
   }
 
-  /** The package's scripts get the folder as DPKG_ROOT, and change nothing outside it. */
+  /**
+   * Runs dpkg. The package's scripts get {@code root} as DPKG_ROOT and change nothing outside it.
+   */
   private static Workplace.Result dpkg(Path root, String action, Object what) throws Exception {
     return tools.attempt(
         "dpkg",
@@ -400,7 +407,10 @@ final class PackagesIT {
     return later;
   }
 
-  /** Names, owners, rights and contents, and the user. */
+  /**
+   * Lists the name, owner, permissions and checksum of etc/passwd and of each data and
+   * configuration file.
+   */
   private static String dataAndSettings(Path root) throws Exception {
     String list =
         "cd \"$0\" && find etc/passwd etc/flotilla var/lib/flotilla var/backups/flotilla"
@@ -408,7 +418,7 @@ final class PackagesIT {
     return tools.run("bash", "-o", "pipefail", "-c", list, root).out();
   }
 
-  /** One folder with links to all other programs of the PATH. */
+  /** Returns a directory with links to every program on the PATH except mvn and java. */
   private static String pathWithoutMavenAndJava() throws IOException {
     Map<String, Path> programs = new HashMap<>();
     for (String folder : System.getenv("PATH").split(File.pathSeparator, -1)) {

@@ -79,7 +79,10 @@ final class SingleClusterIT {
     }
   }
 
-  /** The example is written for Redis, and gets nothing but the address. */
+  /**
+   * Returns the command of an example that is written for Redis and is given only the cluster's
+   * address.
+   */
   private Object[] shop() {
     return inside(
         APPLICATION,

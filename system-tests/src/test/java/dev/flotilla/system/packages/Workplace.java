@@ -10,9 +10,9 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * A folder outside the checkout in which programs run.
+ * A working directory outside the checkout for running programs.
  *
- * @param variables replace those of this process's environment
+ * @param variables overrides for the inherited environment
  */
 record Workplace(Path folder, Map<String, String> variables) {
   static final Path CHECKOUT = Path.of("..").toAbsolutePath().normalize();

@@ -1,2 +1,2 @@
-/** What a release consists of, used as somebody without this checkout uses it. */
+/** Tests of the release artifacts, used as they would be without this checkout. */
 package dev.flotilla.system.packages;

@@ -24,8 +24,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * A cache gets ten times its quota, which its disk could not hold, while BullMQ runs beside it, a
- * leader is killed and a group is added.
+ * Writes ten times a cache's quota, more than the disk could hold, while BullMQ uses the same
+ * cluster, leaders are killed and a group is added.
  */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class CacheBesideQueueIT {
@@ -115,7 +115,7 @@ final class CacheBesideQueueIT {
     }
   }
 
-  /** A write that an election has refused is made up for by another. */
+  /** Writes one quota's worth of values, not counting writes that fail during an election. */
   private void writeOneQuota(RespSocket cache, FileStore disk) throws IOException {
     long peak = 0;
     for (long written = 0; written < QUOTA_BYTES; ) {

@@ -32,7 +32,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What a cache must not change, at both Redis ports and over HTTP, with four event loops. */
+/**
+ * Tests behaviour that the read cache must preserve, at both Redis ports and over HTTP, with four
+ * event loops.
+ */
 @Tag("slow")
 final class CachedKeysTest {
   private static final int LOOPS = 4;
@@ -110,7 +113,10 @@ final class CachedKeysTest {
     return socket;
   }
 
-  /** Repeats the read until the cache has answered it in this way. */
+  /**
+   * Repeats the read until it returns {@code value} and increments the cache metric for {@code
+   * result}.
+   */
   private static void awaitCached(String result, Callable<String> read, String value)
       throws Exception {
     Callable<Long> count = () -> RedisCluster.cachedKeys(get("/metrics", root).body(), result);
@@ -157,7 +163,10 @@ final class CachedKeysTest {
     }
   }
 
-  /** Whether the balancer knows of a revocation, by a list, which never uses the cache. */
+  /**
+   * Returns whether the balancer has seen a revocation. Checks with a key listing, which bypasses
+   * the cache.
+   */
   private static boolean isDenied(String token, int status) throws Exception {
     return get("/v1/kv?prefix=redis/0/shop:", token).statusCode() == status;
   }

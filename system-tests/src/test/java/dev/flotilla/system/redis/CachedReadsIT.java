@@ -159,7 +159,7 @@ final class CachedReadsIT {
     return !isFault(reply);
   }
 
-  /** Waits until every caller has got on, and prints how long the phase took. */
+  /** Waits until every caller has made progress, and prints how long the phase took. */
   private void endPhase(String name) {
     callers.awaitProgress();
     long now = System.nanoTime();
@@ -180,7 +180,10 @@ final class CachedReadsIT {
     Files.writeString(temp.resolve("clock"), "%+d\n".formatted(ahead.toSeconds()));
   }
 
-  /** Those of a leader and of a balancer, forward and then far back. */
+  /**
+   * Moves the wall clocks of a leader and a balancer an hour ahead, then an hour behind, and then
+   * resets them.
+   */
   private void jumpClocks() throws IOException {
     cluster.makeLeader("g1", 1, RedisCluster.PATIENCE);
     for (Duration ahead : List.of(JUMP, JUMP.negated(), Duration.ZERO)) {
@@ -204,7 +207,10 @@ final class CachedReadsIT {
     cluster.awaitHealthy();
   }
 
-  /** The balancers still reach it, so it can answer their roll calls after it is deposed. */
+  /**
+   * Partitions the leader from the other nodes. The balancers still reach it, so it can respond to
+   * their roll calls after it is deposed.
+   */
   private void cutOffLeader(String group) {
     Namespaces network = cluster.namespaces();
     int leader = ProcessCluster.id(cluster.awaitLeaderOf(group));
@@ -230,7 +236,7 @@ final class CachedReadsIT {
     return stale;
   }
 
-  /** Returns when the write is older than the bound. */
+  /** Sets the key, and waits until the write is older than the staleness bound. */
   private void set(int balancer, String key, String value) throws IOException {
     try (RespSocket socket = cluster.connect(balancer)) {
       await("a write").until(() -> call(socket, "SET", key, value), "+OK"::equals);
@@ -243,7 +249,10 @@ final class CachedReadsIT {
     assertThat(isFault(reply) || reply.equals("$3 new")).as(reply).isTrue();
   }
 
-  /** The read is the first thing that it finds when it wakes. */
+  /**
+   * Pauses the balancer while a key changes. A read of that key is already pending when the
+   * balancer resumes.
+   */
   private void pauseBalancer(int balancer) throws IOException {
     ServerProcess process = cluster.balancers().get(balancer);
     try (RespSocket stale = warm(balancer, "paused")) {

@@ -21,8 +21,8 @@ import org.awaitility.Awaitility;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a few new keys through one balancer, and waits at another until it has heard of each. So it
- * is stuck if it misses one, unless it is told to forget all or is disconnected.
+ * Creates a few keys through one balancer and waits for a notification of each from another. A
+ * missed notification blocks the step, unless a full invalidation arrives or the connection closes.
  */
 final class ChangeListener implements RedisCallers.Step, AutoCloseable {
 
@@ -36,7 +36,10 @@ final class ChangeListener implements RedisCallers.Step, AutoCloseable {
   private static final int MAX_KEYS = 8;
   private static final String FORGET_ALL = ">2 $10 invalidate _";
 
-  /** It has one effect, however often it runs. Each key has a channel in another slot. */
+  /**
+   * An idempotent script that creates the keys. Each key's channel is in a different slot than the
+   * key.
+   */
   private static final String CREATE =
       """
       for i, key in ipairs(KEYS) do
@@ -57,7 +60,7 @@ final class ChangeListener implements RedisCallers.Step, AutoCloseable {
   private long keys;
   private boolean hasForgotten;
 
-  /** The first key that was made while the present connection listened. */
+  /** The number of the first key created since the current connection subscribed. */
   private long firstOwed;
 
   ChangeListener(RedisCluster cluster, int writersBalancer, Way way) {
@@ -111,7 +114,7 @@ final class ChangeListener implements RedisCallers.Step, AutoCloseable {
     }
   }
 
-  /** Returns the reply, and notes the messages before it. */
+  /** Sends a command and returns its reply, processing any push messages that precede it. */
   private String ask(RespSocket socket, String command) throws IOException {
     String reply = call(socket, command.split(" ", -1));
     while (reply.startsWith(">") && !reply.contains("subscribe")) {
@@ -121,7 +124,10 @@ final class ChangeListener implements RedisCallers.Step, AutoCloseable {
     return reply;
   }
 
-  /** An invalidation that follows the read comes before the next reply. */
+  /**
+   * Reads the keys and returns whether they are still tracked. An invalidation that directly
+   * follows the read arrives before the reply to PING.
+   */
   private boolean keepsCopies(RespSocket socket, List<String> names) throws IOException {
     return !isFault(ask(socket, "EXISTS " + String.join(" ", names)))
         && ask(socket, "PING").equals("+PONG")
@@ -145,7 +151,10 @@ final class ChangeListener implements RedisCallers.Step, AutoCloseable {
     }
   }
 
-  /** Outlasts the death of the writer's balancer, so that the listener's connection does too. */
+  /**
+   * Creates the keys, retrying if the writer's balancer dies so that the listening connection stays
+   * open.
+   */
   private void create(List<String> names) {
     List<String> words = new ArrayList<>(List.of("EVAL", CREATE, "" + names.size()));
     words.addAll(names);

@@ -55,7 +55,7 @@ class ClientCachesTest {
   @TempDir private static Path temp;
   private static final Deque<AutoCloseable> open = new ArrayDeque<>();
 
-  /** The last has the only replica of the second group. */
+  /** The last node hosts the only replica of the second group. */
   private static final List<NodeInstance> nodes = new ArrayList<>();
 
   private static int port;
@@ -156,8 +156,8 @@ class ClientCachesTest {
   }
 
   /**
-   * Lettuce reads a key right after it has written it, and keeps the copy only after the reply. It
-   * would overlook an invalidation for that write, and hear of no later one.
+   * Lettuce reads a key right after writing it, and caches the value only after the reply. It would
+   * miss an invalidation for that write, and then receive no later one.
    */
   @Test
   void lettuceFollowsTheKeysThatItHasLoaded() {
@@ -171,8 +171,7 @@ class ClientCachesTest {
   }
 
   /**
-   * Lettuce does not understand the message that says to forget all. It stops a node, so it runs
-   * last.
+   * Lettuce ignores the message that invalidates all keys. This test stops a node, so it runs last.
    */
   @Test
   @Order(Integer.MAX_VALUE)

@@ -20,7 +20,10 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A cluster of release 0.4 is upgraded but for one balancer, which then meets {@link NewForms}. */
+/**
+ * Upgrades a cluster of release 0.4 except for one balancer, and tests that balancer against data
+ * in newer formats ({@link NewForms}).
+ */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class EarlierBalancerIT {
   /** K is a stream with consumer groups. */
@@ -101,7 +104,7 @@ final class EarlierBalancerIT {
         String line = command.replace(" K", " " + stream);
         assertThat(earlier.call(line)).as(line).startsWith("-ERR").contains("a later release");
       }
-      // These need not open the key, and must keep its pages.
+      // These commands do not need to decode the stream, and must preserve its pages.
       assertThat(earlier.call("EXPIRE " + stream + " 100000")).isEqualTo(":1");
       assertThat(earlier.call("PERSIST " + stream)).isEqualTo(":1");
     }

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class EarlierReadersIT {
   private static final int VERSIONS = 4;
 
-  /** Only every so many keys are read, so that the balancer's cache gets hits. */
+  /**
+   * The distance between sampled keys. The sample is small so that the balancer's cache gets hits.
+   */
   private static final int STRIDE = 199;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -24,21 +24,23 @@ import org.awaitility.Awaitility;
 import org.awaitility.core.ConditionTimeoutException;
 
 /**
- * The programs of {@code resources/redis/faults} at one port, and what a fault has done to them.
+ * Runs the client programs in {@code resources/redis/faults} against one port, and reports how a
+ * fault has affected them.
  *
  * <p>Each library logs in with its name as the password. It subscribes to {@code news}, and has a
- * writer for each of three kinds: lone commands, pipelines and MULTI. A writer works in rounds, and
- * pushes to the lists {@code LIBRARY:KIND:N} of database 1. The programs print these lines:
+ * writer for each of three kinds: single commands ({@code lone}), pipelines and MULTI. A writer
+ * works in rounds, and pushes to the lists {@code LIBRARY:KIND:N} of database 1. The programs print
+ * these lines:
  *
  * <pre>
  * LIBRARY heard MESSAGE
  * LIBRARY done KIND ROUND COMMANDS
  * LIBRARY failed KIND ROUND ERROR
- * LIBRARY refused KIND ROUND ERROR    the first reply of an attempt of go-redis but its last
+ * LIBRARY refused KIND ROUND ERROR    the first reply of a go-redis attempt other than the last
  * LIBRARY unanswered KIND ROUND       the library's own timeout has passed
  * </pre>
  *
- * Celery pushes no marks. Its kinds are {@code task} and {@code ping}.
+ * Celery does not push to these lists. Its kinds are {@code task} and {@code ping}.
  */
 final class FaultedLibraries implements AutoCloseable {
   /** The password of the test itself. */
@@ -49,10 +51,13 @@ final class FaultedLibraries implements AutoCloseable {
   private static final List<String> JAVA = List.of("lettuce", "redisson", "jedis");
   private static final List<String> PYTHON = List.of("redis-py-4", "redis-py-7", "go-redis");
 
-  /** The passwords of all programs that suffer a rate limit. */
+  /** The passwords of the rate-limited programs. */
   static final List<String> CALLERS = Stream.of(NODE, JAVA, PYTHON).flatMap(List::stream).toList();
 
-  /** The others. Celery's worker exits when a plain command is refused, as the manual warns. */
+  /**
+   * The passwords without a rate limit. Celery's worker exits when a plain command is rejected, as
+   * the manual warns.
+   */
   static final List<String> UNLIMITED = List.of(OPERATOR, "celery-producer", "celery-worker");
 
   private static final int LISTS = 20;
@@ -87,10 +92,10 @@ final class FaultedLibraries implements AutoCloseable {
     programs.add(new LibraryProgram(folder, library, List.of(library), command));
   }
 
-  /** Starts what does not run, and waits until every library works. */
+  /** Starts any program that is not running, and waits until every library works. */
   void start() throws IOException {
     for (LibraryProgram program : programs) {
-      // An earlier test may have left a subscriber deaf.
+      // After an earlier test, a subscriber may have stopped receiving messages.
       if (!program.isAlive() || program.libraries().stream().anyMatch(this::missedLastMessage)) {
         program.close();
         program.start();
@@ -103,7 +108,7 @@ final class FaultedLibraries implements AutoCloseable {
     return !library.equals(CELERY) && count(library + " heard " + messages + ".") == 0;
   }
 
-  /** Waits until every library works again, and returns the harm that is new. */
+  /** Waits until every library works again, and returns the problems not reported before. */
   List<String> harm() throws IOException {
     List<String> harm = awaitWork();
     for (Map.Entry<String, WriterReport> writer : reports().entrySet()) {
@@ -115,7 +120,10 @@ final class FaultedLibraries implements AutoCloseable {
     return harm;
   }
 
-  /** The writers, as in {@code lettuce:multi}, whose own timeout has doubled a command. */
+  /**
+   * Returns the writers, such as {@code lettuce:multi}, that duplicated a command after a
+   * client-side timeout.
+   */
   Set<String> repeatersAfterSilence() throws IOException {
     Set<String> repeaters = new TreeSet<>();
     for (Map.Entry<String, WriterReport> writer : reports().entrySet()) {
@@ -126,7 +134,7 @@ final class FaultedLibraries implements AutoCloseable {
     return repeaters;
   }
 
-  /** How many lines with this start have been printed. */
+  /** Counts the output lines with this prefix. */
   long count(String start) {
     return count(lines().toList(), start);
   }
@@ -149,7 +157,10 @@ final class FaultedLibraries implements AutoCloseable {
     return programs.stream().flatMap(LibraryProgram::lines);
   }
 
-  /** Returns the programs that have ended, and the lines for which it has waited in vain. */
+  /**
+   * Waits until every library makes progress. Returns messages about programs that have exited and
+   * expected lines that never appeared.
+   */
   private List<String> awaitWork() {
     String message = ++messages + ".";
     Map<String, Long> before = new TreeMap<>();

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Hash fields that expire, with real processes, libraries and the last release. */
+/** Tests hash field expiry with real processes, client libraries and the previous release. */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class FieldExpiryIT {
   private static final int MILLION = 1_000_000;
@@ -64,7 +64,7 @@ final class FieldExpiryIT {
         awaitReply(writer, "HSETEX h FIELDS 1 f " + group, ":1");
         awaitCached(caches, group);
       }
-      // The first expiry leaves the other field, and the second ends the key.
+      // The first expiry leaves the other field, and the second removes the whole key.
       for (int round = 0; round < 2; round++) {
         awaitReply(writer, "HSETEX h FIELDS 1 f brief", ":1");
         awaitCached(caches, "brief");

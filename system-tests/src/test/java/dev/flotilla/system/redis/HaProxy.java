@@ -13,7 +13,10 @@ import java.nio.file.Path;
 import java.util.List;
 import org.awaitility.Awaitility;
 
-/** The recipe of {@code deploy/haproxy} before a cluster's balancers. */
+/**
+ * Runs HAProxy in front of a cluster's balancers, with the configuration from {@code
+ * deploy/haproxy}.
+ */
 final class HaProxy implements AutoCloseable {
   private static final String PROGRAM = "/usr/sbin/haproxy";
 

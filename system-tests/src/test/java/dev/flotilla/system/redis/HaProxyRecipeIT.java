@@ -21,7 +21,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What HAProxy does with the answers of the probe, before two stand-ins for balancers. */
+/** Tests how HAProxy reacts to the health check responses of two fake balancers. */
 final class HaProxyRecipeIT {
   private static final InetAddress LOOPBACK = InetAddress.getLoopbackAddress();
   private static final int CLOSED = -1;
@@ -123,7 +123,10 @@ final class HaProxyRecipeIT {
     return socket.getInputStream().read();
   }
 
-  /** It is alive, and answers each byte on its Redis port with its name. */
+  /**
+   * A fake balancer with a configurable {@code /reachz} response. Its Redis port replies to each
+   * byte with the balancer's name.
+   */
   private static final class StandIn implements AutoCloseable {
     final ServerSocket redis = new ServerSocket(0, 50, LOOPBACK);
     final AtomicInteger probes = new AtomicInteger();

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What INFO tells exporters about keys and memory, on two groups in this JVM. */
+/**
+ * Tests the key and memory statistics that INFO reports to exporters, on two groups in this JVM.
+ */
 @Tag("slow")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class InfoTest {

@@ -153,7 +153,7 @@ final class LargeTransactionsIT {
     }
   }
 
-  /** Asks the nodes, and the balancer that did not refuse the command. */
+  /** Checks the status from the nodes and from the balancer that did not reject the command. */
   private static void assertRefusalIsVisible(RedisCluster cluster) {
     for (String source :
         List.of(cluster.file().toString(), "http://" + cluster.balancerAddresses().getLast())) {

@@ -29,7 +29,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Values of 4 MiB in a new cluster whose processes all have the least {@code memory}. */
+/**
+ * Tests 4 MiB values in a new cluster whose processes all have the minimum {@code memory} setting.
+ */
 @Timeout(value = 15, unit = TimeUnit.MINUTES)
 final class LargeValuesIT {
   private static final int KEYS = 3;
@@ -126,7 +128,10 @@ final class LargeValuesIT {
     }
   }
 
-  /** Together they need more than a node's heap. So some may be refused, but no process may die. */
+  /**
+   * Runs concurrent clients that together need more than a node's heap. Some may be rejected, but
+   * no process may die.
+   */
   private static void crowd(RedisCluster cluster) throws Exception {
     List<Callable<Boolean>> clients =
         IntStream.range(0, CROWD)
@@ -141,7 +146,7 @@ final class LargeValuesIT {
     assertThat(served).isPositive();
   }
 
-  /** Returns whether some of its commands were served. */
+  /** Returns whether any of the client's commands succeeded. */
   private static boolean writeAndRead(RedisCluster cluster, int client) throws IOException {
     boolean served = false;
     try (RespSocket socket = cluster.connect(client % 2)) {

@@ -11,7 +11,10 @@ import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
-/** A process that uses Redis's libraries. It ends with the thread that starts it. */
+/**
+ * A child process that uses Redis client libraries. The process is killed when the thread that
+ * started it exits.
+ */
 final class LibraryProgram implements AutoCloseable {
   private final String name;
   private final List<String> libraries;
@@ -20,9 +23,7 @@ final class LibraryProgram implements AutoCloseable {
   private final Path errors;
   private @Nullable Process process;
 
-  /**
-   * @param libraries those that fall silent when it ends
-   */
+  /** Prepares a process that runs the named client libraries. */
   LibraryProgram(Path folder, String name, List<String> libraries, String... command) {
     this.name = name;
     this.libraries = libraries;
@@ -57,7 +58,7 @@ final class LibraryProgram implements AutoCloseable {
     HostTools.run("kill", "-" + signal, Long.toString(Objects.requireNonNull(process).pid()));
   }
 
-  /** The whole lines of all its runs. */
+  /** Returns the complete lines of standard output from all runs of the program. */
   Stream<String> lines() {
     String text = HostTools.read(output);
     return text.substring(0, text.lastIndexOf('\n') + 1).lines();

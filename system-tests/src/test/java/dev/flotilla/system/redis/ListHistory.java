@@ -32,9 +32,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Callers that append unique elements to a few strings, and read them far more often, over Redis's
- * protocol and HTTP. A read at the port for stale reads counts as if it had begun earlier by the
- * bound, and must then fit into the history like any other.
+ * A list-append workload: callers append unique elements to a few strings, and read them far more
+ * often, over the Redis protocol and HTTP. A read on the stale-read port has its start time moved
+ * back by the staleness bound, and is then checked like any other read.
  */
 final class ListHistory implements AutoCloseable {
   static final Duration BOUND = Duration.ofMillis(100);
@@ -42,7 +42,7 @@ final class ListHistory implements AutoCloseable {
   private static final int LISTS = 6;
   private static final int ELEMENTS_PER_GENERATION = 150;
 
-  /** Shorter than a jump of a clock, and longer than the test. */
+  /** A TTL that is shorter than an injected clock jump, but longer than the test. */
   private static final String TTL_SECONDS = "3000";
 
   private final TransactionRecorder recorder = new TransactionRecorder(System::nanoTime);
@@ -51,10 +51,15 @@ final class ListHistory implements AutoCloseable {
   private final HttpClient http =
       HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
 
-  /** Most reads find the same as others, and would fill the memory with copies. */
+  /**
+   * Deduplicates parsed values. Most reads return the same lists, and copies would exhaust the
+   * heap.
+   */
   private final Map<String, List<String>> parsed = new ConcurrentHashMap<>();
 
-  /** Those that only read go on while the others wait for a new leader. */
+  /**
+   * Starts the callers. The read-only caller keeps running while the writers wait for a new leader.
+   */
   void startCallers(RedisCallers callers, RedisCluster cluster, int balancer) {
     String address = cluster.balancerAddresses().get(balancer);
     callers.start("reader", balancer, this::readInEachWay);
@@ -66,7 +71,10 @@ final class ListHistory implements AutoCloseable {
     callers.start("HTTP", balancer, _ -> readAndAppendOverHttp(address));
   }
 
-  /** The caller must keep its connection, because its own reads must never go back. */
+  /**
+   * Starts a caller on the stale-read port. The caller must keep its connection, because it checks
+   * that its reads are monotonic.
+   */
   void startStaleCaller(RedisCallers callers, int port) {
     Map<String, Integer> lengths = new HashMap<>();
     callers.startAt(port, "stale at " + port, socket -> readStaleAndAppend(socket, lengths));
@@ -105,7 +113,7 @@ final class ListHistory implements AutoCloseable {
         .toList();
   }
 
-  /** Returns what it has read; nothing after a fault. */
+  /** Records the outcome of a read and returns the lists read, or an empty list after a fault. */
   private List<Read> end(PendingTransaction begun, List<String> keys, String reply) {
     if (isFault(reply)) {
       begun.refused();
@@ -216,7 +224,7 @@ final class ListHistory implements AutoCloseable {
     return appended;
   }
 
-  /** Returns whether its outcome is known. */
+  /** Appends with a conditional PUT and returns whether the outcome is known. */
   private boolean put(URI uri, String key, String before, Optional<String> revision) {
     String element = newElement();
     List<Access> steps = List.of(read(key, before), new Append(key, element));
@@ -234,7 +242,7 @@ final class ListHistory implements AutoCloseable {
     return answer.isPresent();
   }
 
-  /** Empty after a fault. */
+  /** Returns the response, or empty after a fault. */
   private Optional<HttpResponse<String>> send(HttpRequest.Builder request, Integer... expected) {
     try {
       HttpResponse<String> answer =
@@ -253,7 +261,7 @@ final class ListHistory implements AutoCloseable {
     }
   }
 
-  /** Of keys, without the stale ones. */
+  /** Returns the number of key reads, excluding stale reads. */
   long reads() {
     return recorder.history().stream()
         .flatMap(transaction -> transaction.steps().stream())

@@ -15,9 +15,15 @@ import java.util.Map;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Data in every stored form that came with level 6, written and read at a Redis port. */
+/**
+ * Writes and reads data in every storage format introduced by feature level 6, through a Redis
+ * port.
+ */
 final class NewForms {
-  /** With consumer groups. Every other one has many pages of entries and of pending entries. */
+  /**
+   * Streams with consumer groups. Every other stream has many pages of entries and of pending
+   * entries.
+   */
   static final List<String> STREAMS = List.of("s0", "s1", "s2", "s3", "s4", "s5");
 
   static final String LARGEST = largest(1);
@@ -39,7 +45,7 @@ final class NewForms {
     return new RespSocket(new Socket(), port);
   }
 
-  /** Fails without printing a large value. */
+  /** Runs a command and asserts that it succeeds, without printing a large value on failure. */
   static void succeed(RespSocket socket, String... words) throws IOException {
     String reply = call(socket, words);
     assertThat(reply.substring(0, Math.min(200, reply.length())))
@@ -90,7 +96,7 @@ final class NewForms {
     succeed(socket, "XCLAIM", key, "busy", "bob", "0", "2-1");
   }
 
-  /** The reply to each command that shows some of it. */
+  /** Reads the data back and returns the replies by command. */
   static Map<String, String> read(int port) throws IOException {
     List<String> reads =
         new ArrayList<>(

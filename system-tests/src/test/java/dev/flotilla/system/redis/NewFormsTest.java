@@ -26,7 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The {@link NewForms} and the limit of values go from one cluster in this JVM to the next. */
+/**
+ * Tests that the data written by {@link NewForms} and the value size limit carry over from one
+ * in-JVM cluster to another.
+ */
 @Tag("slow")
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class NewFormsTest {
@@ -125,7 +128,7 @@ final class NewFormsTest {
 
         succeed(socket, "HSET", "hash", "f", LARGEST);
         direct.execute(Request.txn(Request.put("direct", value), Request.put("beside", "it")));
-        // Some of these keys belong to each group, also to one that is founded afterwards.
+        // The keys are spread over all groups, including one created after the limit was raised.
         flotilla(restored, "groups", "add", "g3", "--nodes", "n1");
         for (int i = 0; i < 12; i++) {
           succeed(socket, "SET", "key" + i, LARGEST);

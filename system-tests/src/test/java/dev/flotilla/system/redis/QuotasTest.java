@@ -36,7 +36,9 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Quotas as operators and each kind of client meet them, on two groups in this JVM. */
+/**
+ * Tests quotas through the operator commands and each kind of client, on two groups in this JVM.
+ */
 @Tag("slow")
 @Timeout(value = 5, unit = TimeUnit.MINUTES)
 final class QuotasTest {
@@ -76,7 +78,7 @@ final class QuotasTest {
     return new RespSocket(new Socket(), port);
   }
 
-  /** Returns all that it prints. */
+  /** Runs a command and returns its stdout and stderr. */
   private static String flotilla(int exitCode, String line) {
     CommandRun run = new CommandRun();
     assertThat(run.run((line + " -c " + file).split(" "))).as(run::err).isEqualTo(exitCode);
@@ -120,7 +122,7 @@ final class QuotasTest {
       direct.put("acme/job", "x".repeat(100));
       direct.put("acme/other", "x".repeat(100));
       flotilla(0, "quota set acme/ --bytes 100");
-      // Each group learns by itself that the quota is full, and this key's group counts.
+      // Each group learns independently that the quota is full, so wait for this key's group.
       patiently()
           .until(() -> {
             direct.delete("acme/new");

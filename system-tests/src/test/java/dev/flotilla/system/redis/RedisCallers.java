@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 
 /** Threads that each repeat a step at one balancer, and connect again after it was killed. */
 final class RedisCallers implements AutoCloseable {
-  /** Of each caller, in each phase of a test. */
+  /** The number of successful steps that each caller needs in each phase of a test. */
   private static final int SUCCESSES = 5;
 
   interface Step {
@@ -47,9 +47,9 @@ final class RedisCallers implements AutoCloseable {
   }
 
   /**
-   * Sends a command and waits for its reply for any time.
+   * Sends a command and waits for its reply without a timeout.
    *
-   * @throws Disconnected if none comes
+   * @throws Disconnected if the connection closes first
    */
   static String call(RespSocket socket, String... words) throws IOException {
     return next(socket.write(RespSocket.command(words)));
@@ -63,7 +63,9 @@ final class RedisCallers implements AutoCloseable {
     return reply;
   }
 
-  /** Whether it is an error that a fault may cause. Any other error fails the test. */
+  /**
+   * Returns whether the reply is an error that a fault may cause. Any other error fails the test.
+   */
   static boolean isFault(String reply) {
     assertThat(reply).matches("(?s)[^-].*|-(TRYAGAIN|LOADING|TIMEOUT) .*");
     return reply.startsWith("-");
@@ -101,7 +103,7 @@ final class RedisCallers implements AutoCloseable {
     }
   }
 
-  /** Closes the connections, whatever they wait for. Fails if a step has. */
+  /** Closes all connections, even blocked ones, and throws if any step has failed. */
   @Override
   public void close() throws IOException, InterruptedException {
     stopping = true;

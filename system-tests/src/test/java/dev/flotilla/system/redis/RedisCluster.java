@@ -23,7 +23,7 @@ import org.awaitility.Awaitility;
 final class RedisCluster extends TwoBalancerCluster {
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /** Two cores get one loop by default, which would hide the races of a larger server. */
+  /** The default on two cores is one event loop, which would hide the races of a larger server. */
   private static final int EVENT_LOOPS = 4;
 
   private final List<Integer> ports;
@@ -54,7 +54,7 @@ final class RedisCluster extends TwoBalancerCluster {
         .nodes(nodes)
         .group("g1", members)
         .group("g2", members)
-        // A fault is aimed at a node for what it leads.
+        // Faults target a group's leader, so the planner must not move leadership.
         .with("placement: {paused: true}");
   }
 
@@ -63,7 +63,9 @@ final class RedisCluster extends TwoBalancerCluster {
   }
 
   /**
-   * @param first starts those processes that need other variables, or another release
+   * Starts and bootstraps the cluster.
+   *
+   * @param first starts any processes that need different environment variables or another release
    */
   static RedisCluster start(ClusterBuilder builder, Consumer<RedisCluster> first)
       throws IOException {
@@ -79,7 +81,7 @@ final class RedisCluster extends TwoBalancerCluster {
     processes().stream().filter(process -> !process.isAlive()).forEach(ServerProcess::start);
   }
 
-  /** What {@code flotilla_cache_keys_total} of balancer 0 or 1 has for this result. */
+  /** Returns {@code flotilla_cache_keys_total} of balancer 0 or 1 for the given result label. */
   long cachedKeys(int balancer, String result) {
     String metrics =
         Awaitility.await("the metrics")

@@ -22,15 +22,17 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Keys of every type, with one page and with many, last as long as other keys do. */
+/** Redis keys of every type, with one page or many, are as durable as other keys. */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class RedisDataIT {
   private static final long EXPIRY_MILLIS = 4_102_444_800_000L;
   private static final int KEYS_OF_A_TYPE = 12;
 
   /**
-   * @param add what a script calls to add its i-th element
-   * @param read gives all its elements, with K for the key
+   * A Redis data type.
+   *
+   * @param add the arguments of the script call that adds the i-th element
+   * @param read the command that returns all elements, with K in place of the key
    */
   private record Type(String name, String add, String read) {}
 

@@ -30,7 +30,7 @@ import org.junit.jupiter.api.io.TempDir;
 final class RedisFaultsIT {
   private static final int ACCOUNTS = 16;
 
-  /** It declares none of its keys. */
+  /** A transfer script that declares none of its keys. */
   private static final String TRANSFER =
       """
       redis.call('set', ARGV[1], (redis.call('get', ARGV[1]) or 0) - 7)
@@ -45,12 +45,14 @@ final class RedisFaultsIT {
   private final Set<Long> sharedValues = ConcurrentHashMap.newKeySet();
   private final AtomicLong sharedUnknown = new AtomicLong();
 
-  /** A key that one caller increments with each of its writes, so that it knows what is right. */
+  /**
+   * A counter that a single caller increments with each write, so that the expected value is known.
+   */
   private static final class OwnCounter {
     private final String key;
     private long value;
 
-    /** The writes without an answer that have not shown in the value yet. */
+    /** The number of writes with an unknown outcome that the value does not reflect yet. */
     private long unknown;
 
     OwnCounter(String key) {
@@ -135,7 +137,9 @@ final class RedisFaultsIT {
     return true;
   }
 
-  /** It writes a balance that it has computed, so only WATCH keeps the total. */
+  /**
+   * Transfers with a client-side read-modify-write, so that only WATCH keeps the total constant.
+   */
   private static boolean transferWatched(RespSocket socket, OwnCounter counter) throws IOException {
     String from = any();
     String watch = call(socket, "WATCH", from);

@@ -21,7 +21,7 @@ final class RedisLibraries {
     return line(Stream.of(python, PROGRAMS.resolve(program)), arguments);
   }
 
-  /** With a redis-py that repeats commands, as Debian's does not. */
+  /** Uses a redis-py version that retries commands, unlike Debian's. */
   static String[] newerPython(String program, Object... arguments) {
     Path python = installed("REDIS_PY_7", "redis-py-7", "bin/python");
     return line(Stream.of(python, PROGRAMS.resolve(program)), arguments);
@@ -38,7 +38,7 @@ final class RedisLibraries {
     return line(Stream.of("sidekiq", "-r", PROGRAMS.resolve(program)), arguments);
   }
 
-  /** With Lettuce, Redisson and Jedis. */
+  /** Puts Lettuce, Redisson and Jedis on the class path. */
   static String[] java(String program, Object... arguments) {
     return javaWith(installed("REDIS_CALLERS", "redis-callers", "lib") + "/*", program, arguments);
   }
@@ -57,13 +57,16 @@ final class RedisLibraries {
 
   static String[] node(String program, Object... arguments) {
     Path modules = installed("REDIS_LIBRARIES", "redis-libraries", "node_modules");
-    // It would reconnect for ever, so it ends with the thread that starts it.
+    // The program would reconnect forever, so kill it when the thread that started it exits.
     Stream<Object> node =
         Stream.of("setpriv", "--pdeathsig", "KILL", "env", "NODE_PATH=" + modules, "node");
     return line(Stream.concat(node, Stream.of(PROGRAMS.resolve(program))), arguments);
   }
 
-  /** A file of the tool whose folder the variable names, or else of that in the cache. */
+  /**
+   * Resolves a file in the tool's directory, which the environment variable names and which
+   * defaults to the cache.
+   */
   private static Path installed(String variable, String tool, String file) {
     String usual = System.getProperty("user.home") + "/.cache/flotilla/" + tool;
     Path path = Path.of(Objects.requireNonNullElse(System.getenv(variable), usual), file);

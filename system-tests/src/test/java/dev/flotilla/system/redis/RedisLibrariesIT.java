@@ -38,7 +38,10 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Real libraries reach two balancers through the HAProxy recipe, with TLS and a token. */
+/**
+ * Real client libraries connect to two balancers through the documented HAProxy setup, with TLS and
+ * a token.
+ */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class RedisLibrariesIT {
@@ -49,7 +52,7 @@ final class RedisLibrariesIT {
   private static HaProxy proxy;
   private static Path authority;
 
-  /** Ann's, for the keys {@code shop:*} of database 0. */
+  /** The token of the user ann, who may access the keys {@code shop:*} of database 0. */
   private static String token;
 
   @BeforeAll
@@ -182,7 +185,7 @@ final class RedisLibrariesIT {
     return ((JdkSslContext) builder.build()).context();
   }
 
-  /** Which balancer a connection has reached. */
+  /** Returns the port of the balancer that serves the connection. */
   private static int portOf(RespSocket socket) throws IOException {
     return Integer.parseInt(socket.call("INFO server").replaceAll("(?s).*tcp_port:(\\d+).*", "$1"));
   }

@@ -23,9 +23,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Real libraries with their default settings live through each fault. None ends, every subscriber
- * hears again, and no reply of ours makes one repeat or reorder a command that has taken effect.
- * {@link StoppedRedisIT} is the control.
+ * Real client libraries with default settings survive each fault: none exits, every subscriber
+ * resumes receiving messages, and no reply causes a library to repeat or reorder a command that has
+ * taken effect. {@link StoppedRedisIT} is the control experiment.
  */
 final class RedisLibraryFaultsIT {
   static final Duration OUTAGE = Duration.ofSeconds(20);
@@ -123,7 +123,7 @@ final class RedisLibraryFaultsIT {
     assertThat(libraries.call("CLIENT KILL TYPE pubsub")).matches(":[1-9]\\d*");
   }
 
-  /** Waits for a new line with one of these starts. */
+  /** Waits for a new output line with one of these prefixes. */
   private static void awaitAnother(String... starts) {
     long before = count(starts);
     Awaitility.await(String.join(" or ", starts))
@@ -135,7 +135,7 @@ final class RedisLibraryFaultsIT {
     return Arrays.stream(starts).mapToLong(libraries::count).sum();
   }
 
-  /** Gives each library a user of its own, with so many operations in a second. */
+  /** Gives each library a separate user, limited to {@code rate} operations per second. */
   private static void limitRate(int rate) throws IOException, NoSuchAlgorithmException {
     StringBuilder file =
         new StringBuilder(

@@ -37,8 +37,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Greedy clients meet a balancer with 1 GiB. Meanwhile a bystander keeps its one connection, and
- * gets every write done.
+ * Runs resource-hungry clients against a balancer with 1 GiB of memory. Meanwhile, a well-behaved
+ * client (the bystander) must keep its connection and complete every write.
  */
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 final class RedisLimitsIT {
@@ -54,7 +54,7 @@ final class RedisLimitsIT {
 
   @BeforeAll
   static void start() throws IOException {
-    // One address may have a quarter of them.
+    // One client address may use only a quarter of the connection limit.
     cluster =
         RedisCluster.start(
             RedisCluster.describe(temp, 1).with("limits: {redis-connections: 50000}"));
@@ -115,7 +115,7 @@ final class RedisLimitsIT {
     void show(RespSocket socket) throws IOException;
   }
 
-  /** On many connections at once. */
+  /** Runs the action concurrently on {@code count} connections. */
   private void together(int count, Greed greed) throws Exception {
     List<Callable<RespSocket>> clients = new ArrayList<>();
     for (int i = 0; i < count; i++) {
@@ -144,7 +144,7 @@ final class RedisLimitsIT {
         .sum();
   }
 
-  /** Together they send more than the heap holds. */
+  /** The commands' total size exceeds the heap. */
   @Test
   void oversizedCommandsAreRefusedAndTheirConnectionsGoOn() throws Exception {
     together(
@@ -211,7 +211,7 @@ final class RedisLimitsIT {
     together(2_000, socket -> assertThat(call(socket, "SET", "crowded", value)).isEqualTo("+OK"));
   }
 
-  /** They announce more than the heap holds. */
+  /** The commands' declared lengths add up to more than the heap. */
   @Test
   void commandsThatStopHalfwayGetAnError() throws Exception {
     together(
@@ -264,7 +264,7 @@ final class RedisLimitsIT {
       })
   void greedyScriptsAreStoppedWithoutAnEffect(String script) throws Exception {
     assertThat(runAfterAWrite(connect(), script)).matches("-ERR .*(limit|at most).*");
-    // Several of them may also overload a small machine.
+    // Concurrent scripts may overload a small machine, so TRYAGAIN is accepted too.
     together(4, socket -> assertThat(runAfterAWrite(socket, script)).matches("-(ERR|TRYAGAIN) .*"));
   }
 

@@ -26,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class RedisQueuesIT {
-  /** No second push wakes a waiter that has slept through the first, so it would be stuck. */
+  /** Pushes only to an empty list, so that a second push cannot mask a lost wakeup. */
   private static final String PUSH_IF_EMPTY =
       "return redis.call('llen', KEYS[1]) == 0 and redis.call('rpush', KEYS[1], 1) or 0";
 

@@ -94,7 +94,7 @@ final class SentinelClients implements AutoCloseable {
   }
 
   private String[] inFolder(String... command) {
-    // Linux shares CPU time among sessions, and each server has one of its own too.
+    // Linux divides CPU time among sessions, so give each client its own session, like each server.
     Stream<String> prefix =
         Stream.of("setsid", "env", "-C", folder.toString(), "TOKEN=" + servers.token());
     return Stream.concat(prefix, Stream.of(command)).toArray(String[]::new);

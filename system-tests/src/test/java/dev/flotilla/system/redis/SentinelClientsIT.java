@@ -15,8 +15,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The clients of Sentinel go on by themselves while the master's machine is down, with the manual's
- * settings. A fault lasts until all of them work again.
+ * Tests that Sentinel clients with the manual's settings fail over automatically while the master's
+ * machine is down. Each fault lasts until all clients work again.
  */
 @Timeout(value = 30, unit = TimeUnit.MINUTES)
 final class SentinelClientsIT {

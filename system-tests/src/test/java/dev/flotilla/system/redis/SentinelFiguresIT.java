@@ -24,7 +24,9 @@ import org.junit.jupiter.api.io.TempDir;
 final class SentinelFiguresIT {
   private static final int ROUNDS = Integer.getInteger("sentinel.rounds", 3);
 
-  /** So many writes before and after a fault show that the client works steadily. */
+  /**
+   * The number of writes, before and after a fault, that show the client to be in a steady state.
+   */
   private static final int STEADY_WRITES = 50;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)

@@ -17,8 +17,8 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The control of {@link RedisLibraryFaultsIT}: a real Redis passes the same checks, and it too
- * makes libraries repeat commands after their own timeout, which those checks forgive.
+ * The control experiment for {@link RedisLibraryFaultsIT}. A real Redis passes the same checks, and
+ * client libraries also resend commands to it after a timeout, which the checks tolerate.
  */
 final class StoppedRedisIT {
   private final int port = FreePorts.base();
@@ -46,7 +46,7 @@ final class StoppedRedisIT {
       redis.destroy();
       redis.waitFor();
       startRedis();
-      // Redis may end between a command and its reply.
+      // Redis may exit after executing a command but before replying.
       assertThat(libraries.harm()).allMatch(harm -> harm.matches("\\S+ repeated .*"));
     }
   }

@@ -16,13 +16,19 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
-/** The producers and consumers of one group in each of some streams, with what each was told. */
+/**
+ * Runs producers and one consumer group on each of several streams, and records their replies to
+ * check delivery.
+ */
 final class StreamQueues {
 
-  /** So many that each group has some, and that an added group takes some. */
+  /** Enough streams that each Raft group owns some, including a group that is added later. */
   static final List<String> STREAMS = IntStream.range(0, 8).mapToObj(i -> "jobs:" + i).toList();
 
-  /** An entry names its stream. XAUTOCLAIM's cursor is an id too, but has no fields behind it. */
+  /**
+   * Matches an entry's id and its value, which is the stream's name. XAUTOCLAIM's cursor does not
+   * match, because no fields follow it.
+   */
   private static final Pattern ENTRY = Pattern.compile("(\\d+-\\d+) \\*2 \\$2 of \\$\\d+ (\\S+)");
 
   private record Entry(String stream, String id) {}
@@ -63,7 +69,7 @@ final class StreamQueues {
     return true;
   }
 
-  /** It drops some entries, as a consumer that dies would. */
+  /** Reads new entries, and sometimes leaves them unacknowledged, like a consumer that crashes. */
   private boolean read(RespSocket socket, String name) throws IOException {
     String streams = String.join(" ", STREAMS) + " >".repeat(STREAMS.size());
     List<Entry> entries =
@@ -101,7 +107,7 @@ final class StreamQueues {
     return entries;
   }
 
-  /** Returns whether there were any, and all XACKs were answered. */
+  /** Acknowledges the entries. Returns false if there are none or an XACK fails. */
   private boolean acknowledge(RespSocket socket, List<Entry> entries) throws IOException {
     for (String stream : STREAMS) {
       List<Entry> own = entries.stream().filter(entry -> entry.stream.equals(stream)).toList();
@@ -118,7 +124,10 @@ final class StreamQueues {
     return !entries.isEmpty();
   }
 
-  /** Takes what is left once the callers have ended, and returns the counts. */
+  /**
+   * Consumes the remaining entries after the callers have stopped, checks that none was lost, and
+   * returns the counts.
+   */
   String drainAndCheck(RespSocket socket) {
     for (String stream : STREAMS) {
       Awaitility.await(stream + " is empty")

@@ -19,8 +19,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * The control: a Valkey server and a real Sentinel on each of three machines. The Sentinels suspect
- * a master after 5 s. {@code VALKEY_SERVER} names the program.
+ * The baseline for comparison: a Valkey server and a real Sentinel on each of three machines. The
+ * Sentinels suspect a master after 5 s. {@code VALKEY_SERVER} names the executable.
  */
 final class ValkeySentinels implements SentinelServers {
   private static final String PROGRAM =
@@ -45,7 +45,10 @@ final class ValkeySentinels implements SentinelServers {
       repl-diskless-sync-delay 0
       """;
 
-  /** Two failovers are at least two failover timeouts apart, which must not prolong a pause. */
+  /**
+   * The failover timeout is short because Sentinel waits twice that long between failovers, which
+   * must not prolong an outage.
+   */
   private static final String SENTINEL =
       """
       sentinel monitor %1$s %2$s 2
@@ -183,8 +186,8 @@ final class ValkeySentinels implements SentinelServers {
 
   @Override
   public void bringBack(int machine) {
-    // A Sentinel that returns from a partition can demote the new master before it hears of the
-    // failover. A restarted one waits for long enough.
+    // A Sentinel that returns from a partition can demote the new master before it learns of the
+    // failover. A restarted Sentinel waits long enough.
     kill(machine);
     network.heal();
     sentinels.get(machine - 1).start();

@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * What one writer has said about its rounds, and whether its lists agree. Command I of a round
- * pushes the mark {@code ROUND.I}, so a repeated command shows as a repeated mark.
+ * Compares the outcomes that one writer reported for its rounds with the contents of its lists.
+ * Command I of a round pushes the element {@code ROUND.I}, so a repeated command shows as a
+ * duplicate element.
  */
 final class WriterReport {
   private final Map<Long, Integer> commandsDone = new HashMap<>();
@@ -18,7 +19,7 @@ final class WriterReport {
   private final Map<Long, String> errors = new HashMap<>();
   private long lastEnded;
 
-  /** Takes a line of {@link FaultedLibraries}, without its library and its kind. */
+  /** Records an output line of {@link FaultedLibraries}, without the library and kind fields. */
   void add(String event, long round, String rest) {
     switch (event) {
       case "done" -> {
@@ -35,14 +36,16 @@ final class WriterReport {
     }
   }
 
-  /** Whether it has repeated a command for which it had given up waiting. */
+  /** Returns whether a command was repeated in a round in which the writer timed out. */
   boolean repeatedAfterSilence(List<List<String>> lists) {
     return commandsByRound(lists).entrySet().stream()
         .anyMatch(round -> unanswered.contains(round.getKey()) && repeats(round.getValue()) > 0);
   }
 
   /**
-   * @param lists read after the writer's lines
+   * Describes the lost, repeated and reordered commands.
+   *
+   * @param lists the contents of the lists, read after the writer's output was recorded
    */
   List<String> faults(List<List<String>> lists) {
     Map<Long, List<List<Integer>>> applied = commandsByRound(lists);
@@ -54,7 +57,8 @@ final class WriterReport {
       if (lost > 0) {
         faults.add("lost " + lost + " acknowledged commands" + which);
       }
-      // What a library does after its own timeout, it also does at a Redis that is stopped.
+      // Skip unfinished and timed-out rounds. After its own timeout, a library behaves the same
+      // against a suspended Redis.
       if (round > lastEnded || unanswered.contains(round)) {
         return;
       }
@@ -68,7 +72,7 @@ final class WriterReport {
     return faults;
   }
 
-  /** For each round, its commands in each list that has some. */
+  /** Returns the command numbers of each round, grouped by the list that contains them. */
   private static Map<Long, List<List<Integer>>> commandsByRound(List<List<String>> lists) {
     Map<Long, List<List<Integer>>> rounds = new TreeMap<>();
     for (List<String> list : lists) {

@@ -34,9 +34,9 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /**
- * A watch of each kind on the keys with {@link #PREFIX}: sharded keys in the Java client and over
- * HTTP, and the keyspace in the Java client and at etcd's port. Each notes the keys that it sees,
- * and ends when it is told that it has missed changes.
+ * Watches the keys under {@link #PREFIX} in four ways: sharded keys through the Java client and
+ * HTTP, and the etcd keyspace through the Java client and the etcd API. Each watcher records the
+ * keys that it sees. When notified of missed changes, it records {@link #TOLD} and stops.
  */
 final class EveryWatcher implements AutoCloseable {
   static final String PREFIX = "watched/";
@@ -47,7 +47,7 @@ final class EveryWatcher implements AutoCloseable {
   private final HttpClient http = HttpClient.newHttpClient();
   private final ManagedChannel etcd;
 
-  /** All watch from now on. */
+  /** Starts all watchers at the current position. */
   EveryWatcher(FlotillaClient client, int httpPort, int etcdPort) {
     ShardedWatch sharded = client.watch(PREFIX);
     Watch keyspace = client.keyspace().watch(PREFIX);
@@ -128,7 +128,7 @@ final class EveryWatcher implements AutoCloseable {
     return "the stream ended";
   }
 
-  /** Waits until each has noted this many, and compares. */
+  /** Waits until each watcher has recorded exactly these entries. */
   void expect(String... notes) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(30))

@@ -21,7 +21,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Runs the commands of a page in a temporary folder, and ends whatever they have started. */
+/**
+ * Runs the commands of a manual page in a temporary directory, and stops the processes that they
+ * start.
+ */
 abstract class PageShell {
   final Path root = Path.of("").toAbsolutePath().getParent();
 

@@ -235,7 +235,7 @@ final class RestoreUnderClientsIT {
         .as("an empty node does not say that a key is absent")
         .isNotEqualTo(200);
 
-    // The command fails at its last step, when all groups are founded.
+    // The command fails at its last step, after all groups have been bootstrapped.
     Path undeletable = directory.resolve("backups");
     run(ExitCode.FAILED, "restore", snapshot.toString(), "--open", "--pending-file=" + undeletable);
     client.put("meanwhile", "1");

@@ -9,7 +9,10 @@ import java.time.Instant;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 
-/** Founds a cluster on the files of a real Redis, flushes it, and follows docs/operate/undo.md. */
+/**
+ * Bootstraps a cluster from a real Redis's RDB files, runs FLUSHDB, and follows
+ * docs/operate/undo.md.
+ */
 final class UndoPageIT extends PageShell {
   private static final String REDIS = "redis-cli -s redis.sock ";
   private static final String FILL =
@@ -72,7 +75,9 @@ final class UndoPageIT extends PageShell {
     assertThat(run(ours + "< read")).isEqualTo(expected);
   }
 
-  /** Returns Redis's replies to {@link #READ}. */
+  /**
+   * Bootstraps the cluster from RDB files, and returns the real Redis's replies to {@link #READ}.
+   */
   private String foundOnRedis() throws Exception {
     Files.writeString(directory.resolve("fill"), FILL);
     Files.writeString(directory.resolve("read"), READ);

@@ -46,7 +46,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Nodes with TLS and access control end the transactions of a coordinator that has gone. */
+/** Nodes with TLS and access control resolve transactions that their coordinator has abandoned. */
 @Tag("slow")
 final class AbandonedLocksTest {
   private static final Duration PATIENCE = Duration.ofMinutes(1);
@@ -152,7 +152,7 @@ final class AbandonedLocksTest {
   void theStatusShowsTheLocksUntilTheNodesHaveEndedThem() throws Exception {
     URI address = URI.create("https://" + cluster.config().balancer().advertise());
     HttpApi balancer = new HttpApi(address, PATIENCE, admin.sslContext());
-    // A lock may end before it is seen, so each look takes a new one.
+    // A lock may be released before it is observed, so each poll takes a new lock.
     await()
         .atMost(PATIENCE)
         .untilAsserted(() -> {

@@ -13,7 +13,7 @@ import java.util.Map;
 final class ClientProgram {
   private ClientProgram() {}
 
-  /** What the command prints; it must succeed. */
+  /** Runs the command, asserts that it succeeds, and returns its output. */
   static String run(String command) {
     String[] words = command.split(" ");
     assumeTrue(StartScript.isOnPath(words[0]), words[0] + " is not installed");

@@ -121,7 +121,10 @@ final class NodeMethods {
     return end.get(20, TimeUnit.SECONDS);
   }
 
-  /** How a peer's greeting ends; OK when it is answered. Closes the channel. */
+  /**
+   * Sends a peer handshake and returns its status, which is OK if the node replies. Closes the
+   * channel.
+   */
   static Status greet(ManagedChannel channel, Hello hello) throws Exception {
     try {
       CompletableFuture<Status> end = new CompletableFuture<>();

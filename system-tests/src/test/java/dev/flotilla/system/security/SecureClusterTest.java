@@ -80,7 +80,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A whole cluster with TLS: who may do what, and certificates that change while it works. */
+/** Tests authorization and live certificate rotation in a cluster with TLS. */
 @Timeout(120)
 @Tag("slow")
 class SecureClusterTest {
@@ -100,7 +100,7 @@ class SecureClusterTest {
   private static HttpApi client;
 
   /**
-   * Does what docs/operate/security.md says for three machines. All are this one: 10.0.0.3 becomes
+   * Follows the three-machine setup of docs/operate/security.md on this machine: 10.0.0.3 becomes
    * 127.0.0.3, and the ports move to free ones.
    */
   @BeforeAll
@@ -137,7 +137,7 @@ class SecureClusterTest {
                 + (Integer.parseInt(address.group(2)) + BASE - LocalLayout.BALANCER_PORT));
   }
 
-  /** Runs the commands of the page that begin so; returns what they print. */
+  /** Runs the page's commands that have the given prefix, and returns their output. */
   private static String follow(String beginning) {
     List<String> commands = section.lines().filter(line -> line.startsWith(beginning)).toList();
     assertThat(commands).as(beginning).isNotEmpty();
@@ -181,7 +181,7 @@ class SecureClusterTest {
     assertThat(follow("etcdctl ")).contains("OK");
   }
 
-  /** As the unit {@code flotilla-restart@} does, on a machine without the admin key. */
+  /** Mirrors the systemd unit {@code flotilla-restart@} on a machine without the admin key. */
   @Test
   void aNodeTakesItsTurnToRestartWithItsOwnCertificate() {
     String file = temp.resolve("shop.yaml").toString();
@@ -207,7 +207,7 @@ class SecureClusterTest {
     return as.channelBuilder(NodeAddress.parse(address.toString()), as.nextLoop()).build();
   }
 
-  /** How a call with an empty message ends; OK when an answer comes. */
+  /** Calls the method with an empty message and returns the status, or OK if it responds. */
   private static <Q, A> Status call(Credentials caller, MethodDescriptor<Q, A> method)
       throws Exception {
     return NodeMethods.call(channel(network.with(caller)), method);
@@ -263,7 +263,7 @@ class SecureClusterTest {
     others.createMissing(config, CertificateNames.all(config), List.of(), YEAR, Instant.now());
     Files.copy(
         certificates.path().resolve("ca.crt"),
-        others.path().resolve("trusted.crt")); // it trusts the cluster, which does not trust it
+        others.path().resolve("trusted.crt")); // the caller trusts the cluster, not vice versa
     CertificateFiles admin = files(others.path(), "admin");
     try (Credentials forged =
         Credentials.load(
@@ -336,7 +336,7 @@ class SecureClusterTest {
       certificates.revoke("client-lost-" + config.clusterId(), Instant.now());
       assertThat(end.get(10, TimeUnit.SECONDS).getCode()).isEqualTo(Status.Code.UNAVAILABLE);
       channel.shutdownNow();
-      // Each process reads the list by itself; another one may have ended the stream.
+      // Processes reload the revocation list independently, so some may not have it yet.
       await()
           .atMost(Duration.ofSeconds(10))
           .until(
@@ -350,7 +350,7 @@ class SecureClusterTest {
     }
   }
 
-  /** Each step is in use everywhere before the next one begins, as an operator would wait. */
+  /** Like an operator, waits until each step takes effect everywhere before starting the next. */
   @Test
   void anotherAuthorityAndNewCertificatesFailNoRequest() throws Exception {
     AtomicBoolean done = new AtomicBoolean();
@@ -368,7 +368,7 @@ class SecureClusterTest {
             writing.completeExceptionally(e);
           }
         });
-    // The metrics have seconds; the two authorities must differ.
+    // The expiry metric has one-second resolution and must differ between the two CAs.
     certificates.createAuthority(config.clusterId(), Instant.now().plusSeconds(5));
     awaitExpiry("authority", certificates.authorities().getFirst());
     Instant soon = Instant.now().plusSeconds(5); // the same second for all
@@ -390,7 +390,7 @@ class SecureClusterTest {
     }
   }
 
-  /** As browsers do, it sends no certificate unless the server accepts its authority. */
+  /** Like a browser, the context sends its certificate only if the server accepts the issuer. */
   private static SSLContext adminChoosingByIssuer() throws IOException {
     CertificateFiles admin = files(certificates.path(), "admin");
     SslContextBuilder builder =
@@ -540,7 +540,7 @@ class SecureClusterTest {
     String balancer = config.balancer().advertise().toString();
     CertificateFiles expired = issue(Role.CLIENT, "expired", Duration.ofMinutes(-30));
     CertificateFiles user = issue(Role.USER, "ann", YEAR);
-    // A refused client tries until its time is up, so both try at once.
+    // A rejected client retries until its timeout, so both run concurrently.
     Future<String> withNone =
         refusal(FlotillaClient.builder(node, "http://" + balancer, "https://" + balancer));
     Future<String> withExpired = refusal(withTls(expired, node));

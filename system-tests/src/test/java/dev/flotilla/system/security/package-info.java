@@ -1,4 +1,7 @@
-/** A cluster with certificates and tokens, and what it refuses. */
+/**
+ * Tests clusters secured with certificates and tokens, including the requests that they must
+ * reject.
+ */
 @NullMarked
 package dev.flotilla.system.security;
 

@@ -80,7 +80,7 @@ final class JavaSurface {
     return Class.forName(name, false, JavaSurface.class.getClassLoader());
   }
 
-  /** The classes of a package in the jar or folder of another class. */
+  /** Lists the classes of a package in the jar or directory that {@code beside} was loaded from. */
   private static List<Class<?>> classesIn(Class<?> beside, String packageName)
       throws IOException, URISyntaxException, ClassNotFoundException {
     Path source = Path.of(beside.getProtectionDomain().getCodeSource().getLocation().toURI());

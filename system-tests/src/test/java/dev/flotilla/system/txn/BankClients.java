@@ -18,14 +18,13 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Moves money between accounts. Each transfer also adds 1 to its caller's counter, so that one
- * which is lost or applied twice shows at the caller's next. Methods return the keys that they
- * wrote.
+ * Moves money between accounts. Each transfer also increments its caller's counter, so the caller's
+ * next transfer detects a lost or duplicated one. The operations return the keys that they wrote.
  */
 final class BankClients {
   private static final int ACCOUNTS = 20;
 
-  /** So little that some transfers are refused. */
+  /** The opening balance, low enough that some transfers are rejected. */
   private static final long OPENING = 60;
 
   private static final int MAX_AMOUNT = 30;
@@ -62,7 +61,7 @@ final class BankClients {
     long amount = ThreadLocalRandom.current().nextLong(1, MAX_AMOUNT);
     String counter = counterOf(caller);
     List<Add> both = List.of(new Add(pair.get(0), -amount), new Add(pair.get(1), amount));
-    // The debit, which may fail, is in the Commit or in a Prepare.
+    // Vary the order, so that the debit, which may fail, runs in either the Commit or a Prepare.
     int first = ThreadLocalRandom.current().nextInt(2);
     Optional<List<Result>> done =
         sender.send(List.of(both.get(first), both.get(1 - first), new Add(counter, 1)));
@@ -117,7 +116,7 @@ final class BankClients {
     return List.of();
   }
 
-  /** Nobody may be writing. */
+  /** Verifies the final balances and counters. All writers must have stopped. */
   void auditAtEnd(TxnSender sender) {
     assertThat(bank.auditAtEnd(numbers(sender, accounts))).as("the last balances").isEmpty();
     assertThat(numbers(sender, counters())).isEqualTo(counters);

@@ -19,13 +19,14 @@ import java.util.concurrent.atomic.AtomicInteger;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Sends numbered transactions over HTTP, and each again at the next balancer until its outcome is
- * known. Some go to two balancers on purpose, at once or in turn, and must get the same answer.
+ * Sends transactions with sequence numbers over HTTP, and retries each at the next balancer until
+ * its outcome is known. Some deliberately go to two balancers, concurrently or sequentially, and
+ * must get the same response.
  */
 final class HttpSender implements TxnSender {
   private static final Duration TRY = Duration.ofSeconds(10);
 
-  /** Ends a transaction in the middle of its steps. */
+  /** A timeout short enough to expire in the middle of a transaction. */
   private static final Duration HASTY_TRY = Duration.ofMillis(5);
 
   private record Reply(String balancer, int status, JsonNode body) {
@@ -81,8 +82,10 @@ final class HttpSender implements TxnSender {
   }
 
   /**
-   * @param seq 0 = without a number
-   * @param turn chooses the first balancer
+   * Retries the request until its outcome is known.
+   *
+   * @param seq the sequence number, or 0 to send none
+   * @param turn selects the first balancer
    */
   private Reply settle(String body, int seq, int turn, Duration firstTry) {
     long deadline = System.nanoTime() + TransactionLoad.PATIENCE.toNanos();

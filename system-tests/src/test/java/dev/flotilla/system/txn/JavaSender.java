@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.IntStream;
 
-/** Sends transactions with the Java client, which retries by itself. */
+/** Sends transactions with the Java client, which retries automatically. */
 record JavaSender(FlotillaClient client) implements TxnSender {
   @Override
   public Optional<List<Result>> send(List<? extends Op> ops) {

@@ -16,7 +16,7 @@ record KeyChooser(Supplier<Layout> layout) {
     return layout.get().slots().groupOf(Slots.of(key.getBytes(UTF_8)));
   }
 
-  /** The first two are mostly in different groups. */
+  /** Picks distinct random keys, of which the first two are usually in different groups. */
   List<String> pick(List<String> keys, int count) {
     List<String> shuffled = new ArrayList<>(keys);
     Collections.shuffle(shuffled);

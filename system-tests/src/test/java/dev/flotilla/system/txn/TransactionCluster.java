@@ -22,9 +22,9 @@ final class TransactionCluster extends TwoBalancerCluster {
                 .group("g2", "n1, n2, n3")
                 .network(network)
                 .tls(SuiteSecurity.ON)
-                // The nodes may have network namespaces of their own.
+                // The nodes may run in separate network namespaces, so admin calls are not local.
                 .with("admin: any")
-                // A fault is aimed at a node for what it leads.
+                // Faults target specific leaders, so the planner must not move them.
                 .with("placement: {paused: true}"));
     cluster.found();
     return cluster;

@@ -37,15 +37,18 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A {@link TransactionLoad} goes on while processes are killed, nodes are cut off and a group comes
- * and goes. {@code -Dflotilla.txn.rounds=N} repeats the faults.
+ * Runs a {@link TransactionLoad} while processes are killed, nodes are partitioned, and a group is
+ * added and removed. {@code -Dflotilla.txn.rounds=N} repeats the faults.
  */
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 final class TransactionFaultsIT {
   private static final int ROUNDS = Integer.getInteger("flotilla.txn.rounds", 1);
 
-  /** Of each of the ten kinds and ways, in each phase. */
+  /**
+   * The commits to await per phase, for each of the ten combinations of client and transaction
+   * kind.
+   */
   private static final int COMMITS = 2;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -206,7 +209,7 @@ final class TransactionFaultsIT {
     return (throughBalancer ? builder.throughBalancers() : builder).connect();
   }
 
-  /** It prints how long that took. */
+  /** Also reports how long the locks outlive the coordinator. */
   @Test
   @Order(5)
   void theLocksOfAKilledCoordinatorEnd() {
@@ -214,7 +217,7 @@ final class TransactionFaultsIT {
     int pairs = 500;
     long locks = 0;
     long killedNanos = 0;
-    // The kill may come too late, and then needs other transactions.
+    // The kill may come too late to leave a lock. If so, retry with new transactions.
     for (int round = 0; locks == 0; round++) {
       assertThat(round).as("kills that left no lock").isLessThan(5);
       cluster.bringBack();
@@ -258,7 +261,7 @@ final class TransactionFaultsIT {
     }
   }
 
-  /** By the replica of each group that has the most. */
+  /** Returns the total number of locks, counting the replica with the most locks in each group. */
   private static long locks() {
     var view = cluster.view(false);
     return List.of("g1", "g2").stream()

@@ -22,14 +22,15 @@ import java.util.function.Supplier;
 import org.awaitility.Awaitility;
 
 /**
- * Callers that transfer money and append to lists, among plain operations and snapshots: over HTTP,
- * with the Java client through the balancers, and with a direct one. Each request must get an
- * outcome, so a majority of each group and one balancer must be there most of the time.
+ * A workload of bank transfers and list appends, mixed with plain operations and snapshot reads.
+ * Callers use HTTP, the Java client through the balancers, and the Java client directly. Each
+ * request must get an outcome, so a majority of each group and one balancer must be up most of the
+ * time.
  */
 public final class TransactionLoad implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(2);
 
-  /** What a caller does in turn. It returns the keys that it has written. */
+  /** One of the operations that a caller cycles through. {@code run} returns the keys written. */
   private record Task(String name, Supplier<List<String>> run) {}
 
   private final Network network = SuiteSecurity.adminNetwork();
@@ -49,8 +50,10 @@ public final class TransactionLoad implements AutoCloseable {
   private volatile boolean stopped;
 
   /**
-   * @param balancers their addresses
-   * @param prefix of its keys, which nobody else may write
+   * Starts the workload.
+   *
+   * @param balancers the balancers' addresses
+   * @param prefix the prefix of the workload's keys, which nobody else may write
    */
   public TransactionLoad(ClusterConfig config, List<String> balancers, String prefix) {
     meta = new MetaConnection(FileLayout.of(config), network);
@@ -94,7 +97,8 @@ public final class TransactionLoad implements AutoCloseable {
     List<Task> tasks = new ArrayList<>(more);
     tasks.add(new Task("transfer", () -> transfers.byRequest(caller, sender)));
     tasks.add(new Task("append", () -> lists.byRequest(sender)));
-    // A snapshot of all accounts often needs locks, so that more of them would starve the rest.
+    // A snapshot of all accounts often takes locks, so more auditors would starve the other
+    // callers.
     if (caller.endsWith("-0")) {
       tasks.add(new Task("audit", () -> transfers.audit(sender)));
     }
@@ -129,10 +133,10 @@ public final class TransactionLoad implements AutoCloseable {
   }
 
   /**
-   * Waits until so many transactions of each kind and way have begun, and written to several
-   * groups.
+   * Waits until, for every transaction kind and client type, {@code each} new transactions have
+   * written to several groups.
    *
-   * @return how many did so in all
+   * @return the total number of such transactions
    */
   public int awaitCommits(int each) {
     Map<String, Integer> counts = new ConcurrentSkipListMap<>();
@@ -148,7 +152,10 @@ public final class TransactionLoad implements AutoCloseable {
     return sum(counts);
   }
 
-  /** How many transactions have begun and written to several groups while this ran. */
+  /**
+   * Runs the change, and returns how many transactions started and wrote to several groups
+   * meanwhile.
+   */
   int commitsDuring(Runnable change) {
     Map<String, Integer> counts = new ConcurrentSkipListMap<>();
     phase = counts;
@@ -161,7 +168,9 @@ public final class TransactionLoad implements AutoCloseable {
     return counts.values().stream().mapToInt(Integer::intValue).sum();
   }
 
-  /** How many numbered transactions two different balancers have answered alike. */
+  /**
+   * Returns how many transactions with a sequence number got the same response from two balancers.
+   */
   int answeredTwice() {
     return httpSenders.stream().mapToInt(HttpSender::answeredTwice).sum();
   }
@@ -172,7 +181,7 @@ public final class TransactionLoad implements AutoCloseable {
     }
   }
 
-  /** Ends the load, judges balances and lists, and says what was seen, in a line. */
+  /** Stops the load, verifies the balances and lists, and returns a one-line report. */
   public String finish() throws InterruptedException {
     stopped = true;
     for (Thread caller : callers) {

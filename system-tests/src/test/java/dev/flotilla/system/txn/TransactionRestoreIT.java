@@ -57,16 +57,18 @@ import org.junit.jupiter.api.io.TempDir;
 
 /**
  * {@code backup run} archives a {@link TransactionLoad} while a coordinator is killed and slots
- * move. Each of twenty cuts must restore to the bank's total, with two groups and with another
- * number. {@code -Dflotilla.txn.cuts=N} takes more of them.
+ * move. Each of twenty cuts must preserve the bank's total when restored into two groups, and into
+ * one or four. {@code -Dflotilla.txn.cuts=N} sets the number of cuts.
  */
 @Timeout(value = 60, unit = TimeUnit.MINUTES)
 final class TransactionRestoreIT {
   private static final int CUTS = Integer.getInteger("flotilla.txn.cuts", 20);
 
   /**
-   * @param numbers the balances, and the callers' counts of transfers
-   * @param locks that the groups had at the cut
+   * The state restored from one cut.
+   *
+   * @param numbers the balances and the callers' transfer counts
+   * @param locks the number of locked keys at the cut
    */
   private record Restored(long millis, Map<String, Long> numbers, int locks, int oldGroups) {}
 
@@ -203,7 +205,10 @@ final class TransactionRestoreIT {
     }
   }
 
-  /** The command gives the same state, and transactions go on in it. */
+  /**
+   * Checks that {@code flotilla restore} produces the same state, and that the restored cluster
+   * runs transactions.
+   */
   private void foundAClusterOn(Path target, Restored cut) throws Exception {
     ClusterBuilder builder = emptyCluster(4);
     try (InJvmCluster cluster = builder.inThisJvm()) {

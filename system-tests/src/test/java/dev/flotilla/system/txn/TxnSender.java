@@ -3,7 +3,7 @@ package dev.flotilla.system.txn;
 import java.util.List;
 import java.util.Optional;
 
-/** One caller's way to send a transaction as a single request. It throws if no outcome is known. */
+/** Sends a caller's transaction as a single request, and throws if the outcome is unknown. */
 interface TxnSender {
   sealed interface Op {
     String key();
@@ -19,15 +19,17 @@ interface TxnSender {
   record Add(String key, long delta) implements Op {}
 
   /**
-   * @param text the value that a get has found, or the sum of an add; otherwise empty
-   * @param changeRevision of a key that a get has found; otherwise 0
+   * The result of one operation.
+   *
+   * @param text the value that a get found, or the sum of an add; otherwise empty
+   * @param changeRevision the change revision of the key that a get found; otherwise 0
    */
   record Result(String text, long changeRevision) {}
 
   /** Returns a result for each operation, or nothing if a condition or a bound has failed. */
   Optional<List<Result>> send(List<? extends Op> ops);
 
-  /** The keys' values of one instant. */
+  /** Reads the keys atomically. */
   default List<Result> snapshot(List<String> keys) {
     return send(keys.stream().map(Get::new).toList()).orElseThrow();
   }

@@ -1,4 +1,7 @@
-/** Transactions on real processes. {@code TransactionLoad} is the checked load that they share. */
+/**
+ * Tests transactions on real processes. The tests share {@code TransactionLoad}, a workload whose
+ * results are verified.
+ */
 @NullMarked
 package dev.flotilla.system.txn;
 

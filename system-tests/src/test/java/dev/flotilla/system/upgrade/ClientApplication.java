@@ -29,7 +29,10 @@ final class ClientApplication implements AutoCloseable {
             .start();
   }
 
-  /** Writes a new line to the program, and returns the rest of the line that repeats it. */
+  /**
+   * Sends a line that has not been sent before, waits until the program prints {@code line:
+   * result}, and returns the result.
+   */
   String ask(String line) throws IOException {
     process.outputWriter().append(line).append('\n').flush();
     String start = line + ": ";

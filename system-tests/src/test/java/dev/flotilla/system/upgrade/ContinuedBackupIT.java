@@ -21,8 +21,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * An earlier release begins a target, and this build goes on with it through the upgrade. Until
- * that is finalized, each release reads what the other has written.
+ * An earlier release starts writing to a backup target, and this build continues through the
+ * upgrade. Until the upgrade is finalized, each release can read what the other has written.
  */
 final class ContinuedBackupIT {
   @TempDir Path temp;
@@ -68,7 +68,7 @@ final class ContinuedBackupIT {
     cluster.awaitHealthy();
     archive(Release.THIS, "archiving", "upgraded");
     run(Release.THIS, "backup create TARGET -c FILE");
-    // The log follows the service's backup, which is the first.
+    // Keep the first backup: the service made it, and the archived log continues from it.
     run(Release.THIS, "backup prune TARGET -c FILE --drop " + ofOld.getLast());
     assertThat(backups()).hasSize(2).startsWith(ofOld.getFirst());
     run(old, "backup verify TARGET --deep");
@@ -105,7 +105,7 @@ final class ContinuedBackupIT {
         .group("g1", "n1");
   }
 
-  /** Writes a key under the service of a release. */
+  /** Writes a key while the backup service of the given release is running. */
   private void archive(Release release, String readyLine, String key) throws Exception {
     String command = "backup run TARGET -c FILE --spool " + temp.resolve("spool");
     Path output = temp.resolve(key + ".out");
@@ -123,7 +123,7 @@ final class ContinuedBackupIT {
     assertThat(service.printed()).contains("the archive has all");
   }
 
-  /** Their ids. The target must still have one generation, without a gap. */
+  /** Returns the backup ids. The target must still have one generation, without a gap. */
   private List<String> backups() throws Exception {
     JsonNode generations =
         Json.MAPPER.readTree(run(Release.THIS, "backup list TARGET -o json")).path("generations");
@@ -131,7 +131,10 @@ final class ContinuedBackupIT {
     return generations.get(0).path("backups").findValuesAsString("id");
   }
 
-  /** The keys after one release's command has restored into another's node, which restarts. */
+  /**
+   * Restores with one release's command into another release's node, restarts the node, and returns
+   * its keys.
+   */
   private List<String> restored(Release command, Release node, String options) throws Exception {
     try (ProcessCluster empty = oneNode("restored", node).withoutBootstrap().processes()) {
       empty.node(1).start();
@@ -143,7 +146,7 @@ final class ContinuedBackupIT {
     }
   }
 
-  /** Such a node would not know the records of the new level. */
+  /** A node of the old release would not understand the records of the new feature level. */
   private void assertNoRestoreInto(Release old) throws Exception {
     try (ProcessCluster empty = oneNode("refused", old).withoutBootstrap().processes()) {
       empty.node(1).start();
@@ -154,7 +157,7 @@ final class ContinuedBackupIT {
     }
   }
 
-  /** Its replay of the log would skip what is new in a command. */
+  /** The old release must refuse, because its log replay would skip the new fields of commands. */
   private void assertRestoresNothingNew(Release old) throws Exception {
     try (ProcessCluster empty = oneNode("refused", old).withoutBootstrap().processes()) {
       empty.node(1).start();

@@ -35,12 +35,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The client jars of earlier releases meet the locks and the typed keys of this one. */
+/**
+ * Tests the client jars of earlier releases against this release's transaction locks and Redis
+ * collections.
+ */
 final class EarlierClientsIT {
   private static final int ANCHORS = 1;
   private static final int LOCKED = 2;
 
-  /** A call that took so long has waited for a lock, which the resolver ends after two seconds. */
+  /**
+   * A call that takes at least this long has waited for a lock, which the resolver releases after
+   * two seconds.
+   */
   private static final long WAITED_MILLIS = 500;
 
   @TempDir private static Path temp;
@@ -96,7 +102,7 @@ final class EarlierClientsIT {
     Path output = temp.resolve(version + way + ".out");
     try (var program = new ClientApplication(release, output, "AmongLocks.java", address)) {
       for (boolean commits : List.of(true, false)) {
-        // On a busy machine, the resolver may be there before the calls.
+        // On a busy machine, the resolver may release the locks before the calls arrive.
         for (int round = 0; !meetsLocks(program, commits); round++) {
           assertThat(round).as("rounds in which a call did not wait").isLessThan(5);
         }
@@ -129,7 +135,7 @@ final class EarlierClientsIT {
             .as(call)
             .contains("NotAppliedException", "holds a Redis hash");
       }
-      // A direct watch can report nothing but a loss. Its advice is to list the keys.
+      // A direct watch can only report that events were lost, and advises listing the keys.
       assertThat(program.ask("events " + prefix + " 1"))
           .contains(
               "NotAppliedException", way.equals("direct") ? "are gone" : "holds a Redis hash");
@@ -203,9 +209,10 @@ final class EarlierClientsIT {
   }
 
   /**
-   * A coordinator locks keys with writes, perhaps commits, and is never heard of again.
+   * Acts as a coordinator that locks keys for writing, optionally commits, and then disappears.
    *
-   * @return whether it went as wanted, and all calls of the program met the locks
+   * @return whether the transaction had the intended outcome and all of the program's calls waited
+   *     for the locks
    */
   private boolean meetsLocks(ClientApplication program, boolean commits) throws IOException {
     String prefix = prefixIn(LOCKED);
@@ -266,7 +273,7 @@ final class EarlierClientsIT {
             .join());
   }
 
-  /** A new tag, so that all keys with this prefix are in the group. */
+  /** Returns a prefix with a new hash tag that maps to the group. */
   private static String prefixIn(int group) {
     return IntStream.generate(() -> ++numbers)
         .mapToObj(number -> "{" + number + "}/")

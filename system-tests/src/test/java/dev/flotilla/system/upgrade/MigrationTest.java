@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The migration from format 1, on the folders that its release left after a kill. */
+/** Tests the migration from format 1 on data directories left by killed nodes of that release. */
 final class MigrationTest {
   private static final Set<String> CHANGES =
       Set.of(
@@ -67,7 +67,7 @@ final class MigrationTest {
   @TempDir Path temp;
   private int copies;
 
-  /** Changes of the disk that succeed before the process is killed. */
+  /** The number of disk operations that still succeed before the simulated kill. */
   private int changesLeft = Integer.MAX_VALUE;
 
   private static final class Killed extends Error {
@@ -203,7 +203,10 @@ final class MigrationTest {
         .run();
   }
 
-  /** After the kill, nothing reaches the disk: closing an engine does not flush it. */
+  /**
+   * Wraps the target so that its modifying calls throw after the simulated kill. Nothing reaches
+   * the disk then, because closing an engine does not flush it.
+   */
   private <T> T mortal(Class<T> type, T target) {
     return type.cast(
         Proxy.newProxyInstance(
@@ -221,7 +224,7 @@ final class MigrationTest {
             }));
   }
 
-  /** The groups of the log, and the state of g1 after all its entries. */
+  /** Describes each group's log, and the state of g1 after applying all its entries. */
   private static String outcome(ClusterConfig config, int node) throws IOException {
     String groups;
     try (WriteAheadLog wal = log(config, node)) {

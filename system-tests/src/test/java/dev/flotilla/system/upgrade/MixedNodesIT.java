@@ -37,10 +37,15 @@ final class MixedNodesIT {
   private static final int CONNECTIONS = 64;
   private static final int ROUNDS = 10;
 
-  /** Requests that shared no commits would need one each, which is more than this number. */
+  /**
+   * The upper bound on commits. Without group commit, each request would need one, which exceeds
+   * this bound.
+   */
   private static final long MOST_COMMITS = CONNECTIONS * ROUNDS * 9L / 10;
 
-  /** A request sets this number of keys, which lie in the two groups in turn. */
+  /**
+   * A request type and the number of keys that it sets. The keys alternate between the two groups.
+   */
   private enum Kind {
     SET(1),
     MULTI(2),

@@ -10,14 +10,17 @@ import java.net.http.HttpResponse;
 import java.util.List;
 import org.awaitility.Awaitility;
 
-/** Every operation over HTTP, with a client id and a number, so that it can be sent again. */
+/**
+ * Sends every operation over HTTP with a client id and a sequence number, so that it can be
+ * retried.
+ */
 final class NumberedRequests implements AutoCloseable {
   /**
    * @param header a name and a value, or nothing
    */
   private record Call(int status, String method, String target, String body, String... header) {}
 
-  /** On one key, so that a call that took effect again would get another answer. */
+  /** All calls use one key, so a call that was applied twice would get a different response. */
   private static final List<Call> CALLS =
       List.of(
           new Call(404, "POST", "?touch=1d", ""),
@@ -54,9 +57,10 @@ final class NumberedRequests implements AutoCloseable {
   }
 
   /**
-   * Sends all calls for this key, and each number once more with the next call, which is refused.
+   * Sends all calls for this key, and checks that reusing each sequence number for the next call is
+   * rejected.
    *
-   * @return the answers, a line each
+   * @return the responses, one per line
    */
   String send(String key) throws IOException, InterruptedException {
     awaitBalancer();

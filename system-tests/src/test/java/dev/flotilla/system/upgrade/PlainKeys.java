@@ -9,7 +9,7 @@ import dev.flotilla.client.Request;
 import dev.flotilla.client.StoredKey;
 import java.util.Map;
 
-/** This record holds the values of all keys of a cluster that do not belong to the Redis port. */
+/** The values of all keys in a cluster, except the keys of the Redis port. */
 record PlainKeys(Map<String, String> values) {
   static PlainKeys read(String node) {
     try (FlotillaClient client =

@@ -16,7 +16,10 @@ import java.util.zip.ZipInputStream;
 final class RecordedData {
   private RecordedData() {}
 
-  /** Returns the data directory. What its release answered lies beside it. */
+  /**
+   * Unpacks a recording and returns its data directory. The responses recorded from that release
+   * are next to the directory.
+   */
   static Path unpack(String name, Path into) throws IOException {
     try (InputStream file =
             Files.newInputStream(Path.of("src/test/resources/formats", name + ".zip"));

@@ -22,7 +22,9 @@ record RecordedRedisKeys(Path folder, int port) {
     return key.contains("txn-");
   }
 
-  /** A listing cuts its value, so only the replies of Redis show it. */
+  /**
+   * Returns whether listings truncate the key's value, so that only Redis replies show all of it.
+   */
   static boolean isLarge(String key) {
     return key.equals("redis/0/large-string");
   }
@@ -43,7 +45,7 @@ record RecordedRedisKeys(Path folder, int port) {
     }
   }
 
-  /** The elements of a hash or a set have no order that lasts. */
+  /** Normalizes replies by sorting the elements of hashes and sets, whose order is not stable. */
   private static List<String> comparable(String commands, String replies) {
     List<String> words = List.of(replies.split(" ", -1));
     if (commands.equals("HGETALL hash")) {
@@ -54,7 +56,7 @@ record RecordedRedisKeys(Path folder, int port) {
 
   private static List<String> sorted(List<String> words, int wordsPerElement) {
     return words.stream()
-        .skip(1) // their number
+        .skip(1) // the element count
         .gather(Gatherers.windowFixed(wordsPerElement))
         .map(String::valueOf)
         .sorted()

@@ -19,7 +19,7 @@ import org.awaitility.Awaitility;
 final class RedisCollections {
   static final int KEYS = 6;
 
-  /** So long that a few elements no longer fit into the record of their key. */
+  /** Makes elements so large that a few of them no longer fit in their key's record. */
   private static final String PADDING = "x".repeat(3_000);
 
   private final int port;
@@ -31,7 +31,10 @@ final class RedisCollections {
     logIn = "AUTH " + user + " " + token;
   }
 
-  /** Adds an element to each key, alone, in MULTI and by a script, and reads all. */
+  /**
+   * Adds an element to each key, using plain commands, MULTI and a script, and then verifies all
+   * keys.
+   */
   void growAndCheck() throws IOException {
     awaitPort();
     String element = ++size + PADDING;

@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * library does, it connects again when the balancer restarts. No other command may fail.
  */
 final class RedisOrders implements AutoCloseable {
-  /** It has no effect if it is repeated after a lost reply. */
+  /** An idempotent script, which is safe to retry after a lost reply. */
   private static final String STORE =
       """
       if redis.call('SET', KEYS[1], ARGV[1], 'NX') then
@@ -76,7 +76,7 @@ final class RedisOrders implements AutoCloseable {
         return redis;
       }
     } catch (SocketException _) {
-      // It is restarting.
+      // The balancer is restarting.
     }
     socket.close();
     return null;
@@ -116,7 +116,10 @@ final class RedisOrders implements AutoCloseable {
     return stored;
   }
 
-  /** Reads every key at a port. All must have the same first orders, whose number it returns. */
+  /**
+   * Reads every key through the given port, checks that all keys contain exactly the orders 1 to n,
+   * and returns n.
+   */
   int readAll(int at) throws IOException {
     try (RespSocket redis =
         Awaitility.await("the Redis port serves")

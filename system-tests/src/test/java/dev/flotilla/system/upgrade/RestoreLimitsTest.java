@@ -10,7 +10,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A backup, and a cluster file with lower limits than the cluster that made it. */
+/** Tests restoring a backup into a cluster with lower size limits than the source cluster. */
 final class RestoreLimitsTest {
   @TempDir Path temp;
 

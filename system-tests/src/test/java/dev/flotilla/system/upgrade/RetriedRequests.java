@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Numbered requests of every operation, by HTTP and by the client jars of two releases. A retry
- * must get the first answer, whichever releases send, pass on and execute it.
+ * Sends every operation with a sequence number, over HTTP and through the client jars of two
+ * releases. A retry must get the original response, whichever releases send, forward and execute
+ * it.
  */
 final class RetriedRequests {
   private final NumberedRequests http;
@@ -19,8 +20,11 @@ final class RetriedRequests {
   private final Map<String, String> firstAnswers = new HashMap<>();
 
   /**
-   * @param direct {@code EveryOperation} with each jar, at the nodes
-   * @param withToken the same through the balancer
+   * Creates the workload.
+   *
+   * @param direct one {@code EveryOperation} program per client jar, connected directly to the
+   *     nodes
+   * @param withToken the same programs, connected through the balancer
    */
   RetriedRequests(
       NumberedRequests http, List<ClientApplication> direct, List<ClientApplication> withToken) {
@@ -28,7 +32,7 @@ final class RetriedRequests {
     programs = Map.of("direct", direct, "token", withToken);
   }
 
-  /** Sends new requests, and then again those of this and all earlier stages. */
+  /** Sends this stage's requests, then retries the requests of this and all earlier stages. */
   void beginAndRepeatAll(String stage) throws IOException, InterruptedException {
     stages.add(stage);
     for (Map.Entry<String, List<ClientApplication>> route : programs.entrySet()) {

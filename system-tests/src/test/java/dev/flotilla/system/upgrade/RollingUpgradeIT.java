@@ -26,10 +26,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Real processes go from each earlier release to this one by {@code flotilla restart}, under load
- * from the old client and the new one. No request may fail.
+ * Upgrades real processes from each earlier release to this one with {@code flotilla restart},
+ * under load from the old client and the new one. No request may fail.
  *
- * <p>{@code -Dflotilla.upgrade.back=true} is the long form, which also goes back.
+ * <p>With {@code -Dflotilla.upgrade.back=true}, the test for release 0.1 also rolls back.
  */
 final class RollingUpgradeIT {
   @TempDir Path temp;
@@ -48,9 +48,9 @@ final class RollingUpgradeIT {
   }
 
   /**
-   * From level 5 on, transactions and Redis's commands work with a balancer of either release on
-   * nodes of either, and all that they leave can be used after going back. At the end, every key is
-   * compared, also in each backup of the earlier release.
+   * From feature level 5 on, transactions and Redis commands work with any mix of old and new
+   * balancers and nodes, and their data remains usable after a rollback. At the end, every key is
+   * verified in the cluster and in each backup that the earlier release took.
    */
   private void upgradeUnderRedisClients(Release old, String version, String level)
       throws Exception {
@@ -130,7 +130,7 @@ final class RollingUpgradeIT {
     }
   }
 
-  /** This method compares every key of a Redis port, and returns the number of orders. */
+  /** Verifies every key through a Redis port, and returns the number of orders. */
   private int readRedisKeys(int port, String token, int elements) throws IOException {
     int count = orders.readAll(port);
     collections.assertHolds(port, elements);
@@ -186,8 +186,8 @@ final class RollingUpgradeIT {
 
   /**
    * Every operation runs while both releases serve one group together, and again after finalizing.
-   * Access control is on, because a user is a part of the number of a request. Transactions are
-   * refused until the end. Then the cluster serves Redis's clients.
+   * Access control is on, because the user is part of a request's deduplication ID. Transactions
+   * are rejected until the upgrade is finalized, after which the cluster also serves Redis clients.
    */
   @Test
   void fromRelease03ForwardBackForwardAndFinalize() throws Exception {
@@ -249,7 +249,10 @@ final class RollingUpgradeIT {
     assertEndsWholeAndRefuses(old);
   }
 
-  /** The balancer gets its Redis port, and the user of the earlier release logs in there. */
+  /**
+   * Enables the balancer's Redis port and logs in as the user that was created under the earlier
+   * release.
+   */
   private void assertServesRedisClients(String token) throws IOException {
     int port = FreePorts.base();
     cluster.balancer().stop();
@@ -302,7 +305,7 @@ final class RollingUpgradeIT {
         .contains("n2 runs release 0.2", "Nothing was changed");
     cluster.roll("n2", "n3");
     cluster.assertRunning("3");
-    // What 0.2 can do works before finalizing, and leaves nothing that 0.2 cannot open.
+    // The features of 0.2 work before finalizing, and write only data that 0.2 can read.
     cluster.run(0, "groups", "add", "g2");
     assertThat(cluster.run(1, "upgrade", "finalize"))
         .contains("the balancer at", "release 0.2", "--force");
@@ -321,7 +324,7 @@ final class RollingUpgradeIT {
     awaitOnlyTheNewBalancer();
     finalizeUpgrade();
 
-    // The jar of 0.2 follows slots in a cluster of this release.
+    // The 0.2 client must keep working while this release migrates slots.
     cluster.run(0, "groups", "remove", "g2");
     cluster.assertLoadGoesOn();
     cluster.stopLoad();

@@ -10,8 +10,8 @@ import java.net.InetSocketAddress;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Stands in for systemd: a shell command makes the test restart one of its processes. So the test
- * stays their parent, and none outlives it.
+ * A substitute for systemd: a shell command asks the test to restart one of its processes. The test
+ * thus remains the parent of all processes, and none outlives it.
  */
 final class ServiceManager implements AutoCloseable {
   @FunctionalInterface
@@ -41,7 +41,7 @@ final class ServiceManager implements AutoCloseable {
     }
   }
 
-  /** For {@code flotilla restart --exec}. */
+  /** Returns the shell command to pass to {@code flotilla restart --exec}. */
   String command() {
     return "curl --silent --noproxy '*' --fail-with-body http://127.0.0.1:%d/{node}"
         .formatted(server.getAddress().getPort());

@@ -39,9 +39,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Every release's backups restore. The script {@code record-backup} in {@code formats} has made
- * them. A replay compares state hashes, so a failure means that a command's meaning has changed:
- * never record such a backup again.
+ * Tests that the backups of every release can be restored. They were created by the script {@code
+ * record-backup} in {@code formats}. Replay compares state hashes, so a failure means that a
+ * command's semantics have changed: never re-record such a backup.
  */
 final class StoredBackupTest {
   @TempDir Path temp;
@@ -187,7 +187,7 @@ final class StoredBackupTest {
         : exported.path("value").asString("");
   }
 
-  /** What a command prints that succeeds. */
+  /** Runs a command, asserts that it succeeds, and returns its JSON output. */
   private static JsonNode json(String... words) {
     CommandRun run = new CommandRun();
     String[] command =

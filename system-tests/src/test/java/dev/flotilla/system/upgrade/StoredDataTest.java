@@ -146,7 +146,7 @@ final class StoredDataTest {
         });
   }
 
-  /** Redis's keys have no line among the values. */
+  /** Compares the stored keys with the recording. {@code values} has no lines for Redis keys. */
   private void assertSameKeys(JsonNode keys, List<String> values) throws Exception {
     assertThat(values).hasSizeGreaterThan(150);
     Iterator<String> nextValue = values.iterator();

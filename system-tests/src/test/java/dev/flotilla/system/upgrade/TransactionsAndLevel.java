@@ -26,7 +26,7 @@ final class TransactionsAndLevel implements AutoCloseable {
   private final HttpApi http;
   private final List<FlotillaClient> clients;
 
-  /** The balancer must know transactions. */
+  /** Connects the callers. The balancer's release must support transactions. */
   TransactionsAndLevel(UpgradedCluster cluster, String url, String token) {
     this.cluster = cluster;
     http = new HttpApi(URI.create(url), UpgradedCluster.PATIENCE, null, token);
@@ -53,7 +53,7 @@ final class TransactionsAndLevel implements AutoCloseable {
     assertThat(refusal.status()).isEqualTo(503);
     assertThat(refusal.document().toString()).contains(ADVICE, "not_applied");
     for (FlotillaClient client : clients) {
-      // A client with a token asks again until its timeout.
+      // A client with a token retries until its timeout.
       assertThatThrownBy(() -> add(client.withTimeout(Duration.ofSeconds(5))))
           .isInstanceOf(NotAppliedException.class)
           .hasMessageContaining(ADVICE);

@@ -30,7 +30,10 @@ final class UpgradedCluster extends ProcessCluster {
 
   private static final List<String> GROUPS = List.of("g1", "g5", "meta");
 
-  /** One term of one leader. An election may give the node another, but never the same. */
+  /**
+   * A node's leadership of a group in one term. A re-elected node has a new term, and so a
+   * different leadership.
+   */
   private record Leadership(String node, String group, long term) {}
 
   private final ServiceManager services = new ServiceManager(this::restart);
@@ -55,7 +58,7 @@ final class UpgradedCluster extends ProcessCluster {
     installed = old;
   }
 
-  /** Founds the cluster with the earlier release, and starts the load. */
+  /** Bootstraps the cluster with the earlier release, and starts the load. */
   void found() throws IOException, InterruptedException {
     startAll();
     assertThat(installed.run("init", "-c", file().toString(), "--timeout", "2m").exitCode())
@@ -119,7 +122,10 @@ final class UpgradedCluster extends ProcessCluster {
     other.join();
   }
 
-  /** As {@code rollout.sh} and the systemd unit do. */
+  /**
+   * Restarts a node between {@code restart begin} and {@code restart end}, as {@code rollout.sh}
+   * and the systemd unit do.
+   */
   void restartByHand(String node) throws IOException {
     giveEachNodeALeadership();
     run(0, "restart", "begin", node);
@@ -147,7 +153,10 @@ final class UpgradedCluster extends ProcessCluster {
         .toList();
   }
 
-  /** What the operator's command does. It does not wait for the new process. */
+  /**
+   * Restarts a node as the operator's {@code --exec} command would, without waiting for the new
+   * process.
+   */
   private void restart(String node) throws IOException {
     JsonNode replicas = Json.MAPPER.readTree(attempt("status", "-o", "json").out()).path("nodes");
     assertThat(replicas.size()).isGreaterThanOrEqualTo(9);

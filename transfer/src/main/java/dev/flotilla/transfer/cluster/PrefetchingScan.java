@@ -20,9 +20,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Scans a range of a cluster's keys for an export, prefetching the next page while the current one
- * is consumed. A page contains only the values of strings. Redis collections are stored as B+trees,
- * whose roots are prefetched too, in a few batched reads. If order is not needed, {@link SlotPages}
- * lists the keys slot by slot.
+ * is consumed. A page lists all keys, but has values only for strings. Redis collections are stored
+ * as B+trees, whose roots are prefetched too, in a few batched reads. If order is not needed,
+ * {@link SlotPages} lists the keys slot by slot, provided that the cluster's release supports that.
  */
 final class PrefetchingScan {
   private static final int PAGE_KEYS = 1_000;

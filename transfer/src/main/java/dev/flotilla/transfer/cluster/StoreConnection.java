@@ -38,6 +38,7 @@ public interface StoreConnection {
     return 0;
   }
 
+  /** Adapts a client, whose {@code RawClient} sends the requests that its public API lacks. */
   static StoreConnection of(FlotillaClient client) {
     RawClient raw = RawClient.of(client);
     return new StoreConnection() {

@@ -153,8 +153,8 @@ public final class StoreSource implements KeySource {
 
   /**
    * Reads a string that was too large to be included in the listing. Tries a read-only transaction
-   * first, and falls back to a plain read, because a cluster that is not fully upgraded may not
-   * support transactions.
+   * first, and falls back to a plain (non-transactional) read, because a cluster that is not fully
+   * upgraded may not support transactions.
    */
   private @Nullable SourceKey readLargeString(ByteString name) {
     KvAnswer answer = cluster.call(CollectionReader.request(name));
@@ -181,6 +181,11 @@ public final class StoreSource implements KeySource {
     return open(name, answer);
   }
 
+  /**
+   * Passes a collection's elements to the consumer.
+   *
+   * @throws AbandonedValueException to make the export give up this value and continue
+   */
   private @Nullable CollectionHeader read(
       ByteString name, CollectionReader reader, Consumer<Element> elements) {
     boolean canRetry = ++reads < MAX_READS && wastedElements <= MAX_WASTED_ELEMENTS;

@@ -191,6 +191,7 @@ public final class StoreTarget implements KeyTarget {
         written + " The same command may run again.");
   }
 
+  /** Loads a library of Redis functions. */
   @Override
   public void writeLibrary(ByteString code) {
     String library = StoredLibraries.describe(code);

@@ -1,6 +1,6 @@
 /**
- * Bulk export from and import into a running Flotilla cluster: a key source and a key target for
- * its sharded store.
+ * Bulk export from and import into a running Flotilla cluster: a source and a destination for
+ * copying keys. The separate keyspace of the etcd API is not covered.
  */
 @NullMarked
 package dev.flotilla.transfer.cluster;

@@ -33,7 +33,11 @@ public final class EtcdFollower {
    */
   private static final int MAX_FAILED_WATCHES = 20;
 
+  /**
+   * Provides both stores and their full comparison, whose statistics are an {@link EtcdCopy.Pass}.
+   */
   private final EtcdCopy copy;
+
   private @Nullable BlockingClientCall<WatchRequest, WatchResponse> watch;
   private int failedWatches;
   private long changes;

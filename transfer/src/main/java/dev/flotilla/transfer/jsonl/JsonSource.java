@@ -34,7 +34,13 @@ public final class JsonSource implements KeySource {
   private final ExportReader reader;
   private final boolean allowPartial;
   private final LongSupplier clockMillis;
+
+  /**
+   * Counts the keys that were written, had expired, or were kept because the destination already
+   * had them.
+   */
   private final CopyReport report;
+
   private final BiConsumer<Integer, String> lineWarnings;
 
   /** The most recent line of a collection that continues on further lines, otherwise null. */

@@ -60,6 +60,10 @@ public final class JsonTarget implements KeyTarget {
     chunkBytes += element.bytes();
   }
 
+  /**
+   * Writes a string, or one chunk of a collection's elements. The last chunk carries the header:
+   * metadata such as a stream's last ID.
+   */
   private void printLine(SourceKey key, boolean more, @Nullable CollectionHeader header) {
     OptionalLong expiry =
         key.expiresAtMillis() == 0 ? OptionalLong.empty() : OptionalLong.of(key.expiresAtMillis());

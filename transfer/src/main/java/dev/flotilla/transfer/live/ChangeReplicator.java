@@ -29,12 +29,18 @@ final class ChangeReplicator implements AutoCloseable {
     VERIFIED
   }
 
+  /**
+   * Copies and compares batches of keys, and holds the connections to the source and the target.
+   */
   final ShardCopy copy;
+
   final DirtyKeys dirtyKeys;
 
   private final ChangeFeed feed;
   private final TargetChanges targetChanges;
   private final boolean prunes;
+
+  /** The operator's terminal and the clock. */
   private final MigrationHost host;
 
   /** Receives each omission: a key that could not be copied exactly, with the reason. */

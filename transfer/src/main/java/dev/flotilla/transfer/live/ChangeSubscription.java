@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * A Redis Pub/Sub connection that accumulates change notifications into a {@link ChangeBatch}. A
- * dedicated thread reads the messages as they arrive, because Redis disconnects a subscriber that
- * falls behind.
+ * A Redis Pub/Sub connection that accumulates change notifications into a {@link ChangeBatch} of
+ * changed keys, for a live migration between servers. A dedicated thread reads the messages as they
+ * arrive, because Redis disconnects a subscriber that falls behind.
  */
 final class ChangeSubscription implements AutoCloseable {
   private final RedisLink link;
@@ -45,7 +45,8 @@ final class ChangeSubscription implements AutoCloseable {
         handle(link.receive());
       }
     } catch (OutageException | RefusalException e) {
-      // The next catchUp() reports the lost subscription.
+      // The connection has failed, or the server sent a fatal error. The next catchUp() reports the
+      // lost subscription.
     } finally {
       hasEnded = true;
       pongs.release();

@@ -26,7 +26,8 @@ import java.util.stream.Gatherers;
  * A fast path for live Redis migrations that reads Flotilla's strings and small collections with
  * the native protocol. Over the Redis protocol, each key would cost up to four commands, and each
  * pipeline a transaction across all groups. The caller reads the keys that this class skips over
- * the Redis protocol.
+ * the Redis protocol. A {@link RespKey} is the reader of one key over that protocol, which this
+ * class preloads with the key's value.
  */
 public final class DirectReads {
   private static final int KEYS_PER_READ = 500;
@@ -35,7 +36,10 @@ public final class DirectReads {
   private static final int ELEMENT_OVERHEAD_BYTES = 64;
 
   private final StoreConnection cluster;
+
+  /** A circuit breaker that skips the fast path for a while after repeated failures. */
   private final FastPathBreaker breaker = new FastPathBreaker();
+
   private long batchBytes;
 
   public DirectReads(StoreConnection cluster) {

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A fast path that writes most keys of a live Redis import with the native protocol, as a file
- * import does. Over the Redis protocol, each pipeline would be a two-phase commit across all
+ * A fast path that writes most keys of a live Redis import with Flotilla's own client protocol, as
+ * a file import does. Over the Redis protocol, each pipeline would be a two-phase commit across all
  * groups. The caller writes any remaining keys over the Redis protocol, which also reports why a
  * key fails.
  */

@@ -43,7 +43,9 @@ final class DirtyKeys {
 
   private record Backoff(long costNanos, long untilNanos) {}
 
+  /** Copies and compares keys between the source and the target server. */
   private final ShardCopy copy;
+
   private final LongSupplier nanoTime;
   private final Map<DatabaseKey, RepairState> keys = new LinkedHashMap<>();
   private final Map<DatabaseKey, Backoff> backoffs = new HashMap<>();
@@ -168,6 +170,7 @@ final class DirtyKeys {
       }
     }
     if (verifies) {
+      // A hash's copy is inexact if the expiry times of its fields cannot be copied.
       copy.hashesLosingFieldExpiry(database, names, state).forEach(problems::putIfAbsent);
     }
     for (ByteString name : names) {

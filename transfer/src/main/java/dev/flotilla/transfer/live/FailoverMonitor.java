@@ -19,7 +19,10 @@ final class FailoverMonitor {
   private static final int BACKOFF_FACTOR = 10;
 
   private final RedisEndpoint server;
+
+  /** The operator's terminal and the clock. */
   private final MigrationHost host;
+
   private long dueNanos;
 
   FailoverMonitor(RedisEndpoint server, MigrationHost host) {

@@ -16,11 +16,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link ChangeFeed} for a live export from Flotilla to Redis. Uses a native watch on the keys
- * of the Redis databases, so keyspace notifications need not be enabled.
+ * The {@link ChangeFeed} for a live export from Flotilla to Redis. Uses Flotilla's own watch API on
+ * the keys of the Redis databases, so keyspace notifications need not be enabled.
  */
 public final class FlotillaChanges implements ChangeFeed {
-  /** Finds the watch position that follows all of the cluster's changes so far. */
+  /**
+   * Finds the watch position (one log index per Raft group) that follows all of the cluster's
+   * changes so far.
+   */
   public interface Positions {
     WatchPosition currentPosition(KeyInterval keys) throws IOException;
   }

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The Flotilla cluster as the source of a live export to Redis. Every balancer serves all keys at
- * their current values, so the superclass's checks for a stale replica or an incomplete SCAN are
- * disabled. The counters in INFO ({@link SourceState}) are ignored, because they also cover keys
- * that are not exported.
+ * The Flotilla cluster as the source of a live export to Redis, which runs while clients keep
+ * writing. Every balancer serves all keys at their current values, so the superclass's checks for a
+ * stale replica or an incomplete SCAN are disabled. The counters in INFO ({@link SourceState}) are
+ * ignored, because they also cover keys that are not exported.
  */
 public final class FlotillaSource extends RedisSource {
   public static final SourceState PLACEHOLDER_INFO = new SourceState(Map.of("run_id", "any"), 0);
@@ -40,9 +40,9 @@ public final class FlotillaSource extends RedisSource {
   }
 
   /**
-   * Waits until watches can see all acknowledged writes, by running DBSIZE on each database. A
-   * two-phase commit is acknowledged before its participants apply the writes, and DBSIZE waits for
-   * them.
+   * Waits until the export's subscription to key changes can see all acknowledged writes, by
+   * running DBSIZE on each database. A two-phase commit is acknowledged before its participants
+   * apply the writes, and DBSIZE waits for them.
    */
   @Override
   void awaitAcknowledgedWrites() {

@@ -8,15 +8,21 @@ import java.util.function.ToLongFunction;
 /**
  * Completes a live Redis migration by comparing and repairing all keys after the application's
  * writers have stopped. The comparison is repeated, up to a limit, until the source has been idle
- * throughout. A shard is the keys of one Redis master, and a {@link SourceState} is an INFO reply
- * of its source. An omitted key is one that could not be copied exactly.
+ * throughout.
+ *
+ * <p>A shard is the keys of one Redis master. Its {@link ShardCopy} accesses the source and the
+ * target, and its {@link Findings} count the differences and the omitted keys, which could not be
+ * copied exactly. A {@link SourceState} is an INFO reply of the source.
  */
 final class FullCutover {
   private static final int MAX_COMPARISONS = 3;
 
   private final List<ChangeReplicator> shards;
   private final boolean deletesTargetOnlyKeys;
+
+  /** The operator's terminal and the clock. */
   private final MigrationHost host;
+
   private final BiConsumer<DatabaseKey, String> uncopiedKeyListener;
   private final List<Findings> findings = new ArrayList<>();
   private final List<SourceState> before = new ArrayList<>();

@@ -10,7 +10,8 @@ import java.util.function.ToLongFunction;
  * Completes a live Redis migration after the application's writers have stopped, by comparing only
  * the keys that may have changed. Requires that each shard (the keys of one Redis master) is
  * verified: all keys were compared earlier, and no change has been missed since. A shard's findings
- * are the counts and differences from that comparison.
+ * are the counts and differences from that comparison. Its {@code copy} accesses the source and the
+ * target, and holds the scope: the selection of keys to migrate.
  */
 final class IncrementalCutover {
   /**
@@ -28,7 +29,10 @@ final class IncrementalCutover {
   private static final int MAX_REPAIR_ROUNDS = 8;
 
   private final List<ChangeReplicator> shards;
+
+  /** The operator's terminal and the clock. */
   private final MigrationHost host;
+
   private boolean isStillWritten;
 
   IncrementalCutover(List<ChangeReplicator> shards, MigrationHost host) {

@@ -36,8 +36,12 @@ final class KeyspacePass {
     }
   }
 
+  /** Copies and compares batches of keys between the source and the target server. */
   private final ShardCopy copy;
+
+  /** Collects the counts, differences and problems that the pass finds. */
   private final Findings findings;
+
   private final boolean deletesTargetOnlyKeys;
 
   KeyspacePass(ShardCopy copy, Findings findings, boolean deletesTargetOnlyKeys) {

@@ -32,6 +32,7 @@ final class LibraryCopier {
   /**
    * Loads the source's libraries that the target lacks.
    *
+   * @param state the source's INFO reply
    * @param shouldLoad false to report the missing libraries without loading them
    * @return a description, with a reason, of each library that the target still lacks
    */

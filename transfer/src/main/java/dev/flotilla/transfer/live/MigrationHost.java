@@ -14,6 +14,10 @@ public interface MigrationHost {
 
   void printProblem(String text);
 
+  /**
+   * Returns a progress display for one phase. The verb, such as "copied", says what happens to the
+   * counted keys.
+   */
   CopyProgress progress(String verb);
 
   /** Called before the first write, after which an interruption leaves a partial copy. */

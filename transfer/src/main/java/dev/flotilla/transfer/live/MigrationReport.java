@@ -98,6 +98,7 @@ public final class MigrationReport {
    * @param blockers the reasons why the sides are not equal, other than individual keys and active
    *     writers
    * @param hadKeys whether the target may have keys that did not come from the source
+   * @param prunes whether the operator asked to delete the keys that the source lacks
    */
   void conclude(
       CutoverOutcome outcome,

@@ -43,6 +43,8 @@ final class MissingFeatures {
   /**
    * Returns whether a database may have expiring hash fields, so that {@link #expiringFields} is
    * worth calling.
+   *
+   * @param state the source's INFO reply
    */
   static boolean mayExpireFields(RedisLink source, SourceState state, int database) {
     long hashes = state.hashesWithExpiringFields(database).orElse(-1L);

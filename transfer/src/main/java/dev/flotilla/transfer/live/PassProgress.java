@@ -8,7 +8,8 @@ import java.util.Set;
 
 /**
  * Tracks the progress of a live migration's scan over all shards (one per Redis master), relative
- * to the source's number of keys.
+ * to the source's number of keys. With {@code scansTarget}, the migration also scans the target
+ * server for keys that the source lacks.
  */
 final class PassProgress {
   /**

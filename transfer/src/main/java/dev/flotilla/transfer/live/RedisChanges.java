@@ -39,11 +39,17 @@ public final class RedisChanges implements ChangeFeed {
               + "|(?!_?ft\\.|search\\.).*\\..*");
 
   private final RedisEndpoint source;
+
+  /** Selects the keys that the import covers. */
   private final RedisScope scope;
+
   private final boolean assumeNotifications;
   private @Nullable ChangeSubscription subscription;
   private long maxBytes;
+
+  /** How often the source had switched to another master when the subscription began. */
   private long failovers;
+
   private boolean readsStatistics = true;
 
   /**

@@ -59,6 +59,9 @@ public final class RedisMigration implements AutoCloseable {
   /**
    * Adds a shard. All shards must select the same keys apart from their slots, and each needs a
    * separate connection to the target.
+   *
+   * @param copy copies and compares the shard's keys; its scope is the selection of keys to migrate
+   * @param changes reports the keys that change at the source
    */
   public void add(ShardCopy copy, ChangeFeed changes) {
     shards.add(new ChangeReplicator(copy, changes, settings.prunes(), host, report::warnOnce));
@@ -203,7 +206,7 @@ public final class RedisMigration implements AutoCloseable {
   /**
    * Compares only the changed (dirty) keys if possible, and otherwise recopies them and compares
    * all keys. Findings track the names of a limited number of keys that only the target has, and
-   * merely count the rest.
+   * merely count the rest. Omissions are the keys that could not be copied exactly.
    */
   private CutoverOutcome cutOver(boolean hadKeys) throws InterruptedException {
     if (!settings.once()) {

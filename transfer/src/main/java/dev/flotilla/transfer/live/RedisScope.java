@@ -9,7 +9,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Selects the keys that a live Redis migration covers, on both sides.
+ * Selects the keys that a live Redis migration covers, on both its source and its target server.
  *
  * @param database the database number, or null for all databases
  * @param slots the slots of one Redis Cluster master, or null for all slots

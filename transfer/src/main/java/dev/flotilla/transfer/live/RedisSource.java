@@ -42,8 +42,8 @@ public sealed class RedisSource permits FlotillaSource {
   }
 
   /**
-   * Returns the source's INFO. Throws {@link OutageException} while the source is loading its data,
-   * so that callers retry.
+   * Returns the source's INFO, with the sequence number of the connection that returned it. Throws
+   * {@link OutageException} while the source is loading its data, so that callers retry.
    */
   SourceState state() {
     SourceState state = new SourceState(server.info(), server.connections());
@@ -118,7 +118,8 @@ public sealed class RedisSource permits FlotillaSource {
 
   /**
    * Returns a message if a scan returned fewer keys than the source counts. A proxy may scan only
-   * one of its servers, and a server may hide keys from a user.
+   * one of its servers, and a server may hide keys from a user. INFO's count is used only for
+   * persistent keys (those without a TTL), because the rest may include expired keys.
    *
    * @param seen the number of keys that the scan of the database returned
    * @param before the source's state when that scan began

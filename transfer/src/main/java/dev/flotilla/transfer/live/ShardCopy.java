@@ -59,6 +59,8 @@ public final class ShardCopy implements AutoCloseable {
 
   final RedisSource source;
   final CopyTarget target;
+
+  /** Selects the keys to migrate, by database, prefix and slot. */
   final RedisScope scope;
 
   /** The source's state when the migration began. */

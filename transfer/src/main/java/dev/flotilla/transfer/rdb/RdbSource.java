@@ -155,6 +155,12 @@ public final class RdbSource implements KeySource {
     return true;
   }
 
+  /**
+   * Passes a value's elements to the consumer, and returns its metadata, such as a stream's last
+   * ID, if it has any.
+   *
+   * @throws AbandonedValueException to make the import skip this key and continue
+   */
   private @Nullable CollectionHeader readValue(
       RdbFileReader reader, RdbFileReader.Key key, Consumer<Element> elements) {
     RdbValue value;

@@ -85,6 +85,7 @@ public final class RdbTarget implements KeyTarget {
     return OneLine.ofBytes(key.name().toByteArray());
   }
 
+  /** Writes the source code of a Redis function library. */
   @Override
   public void writeLibrary(ByteString code) {
     file.writeLibrary(code);

@@ -35,7 +35,9 @@ public final class DeltaSync {
   private static final long MAX_SURPLUS_BYTES = 16 << 20;
   private static final int ELEMENT_OVERHEAD_BYTES = 128;
 
+  /** Reads the source's key. Its metadata is its type, its expiry and, for a stream, its header. */
   private final RespKey original;
+
   private final ByteString name;
   private final KeyType type;
   private final RedisLink target;
@@ -53,6 +55,7 @@ public final class DeltaSync {
    */
   private boolean needsTrimmedEntry;
 
+  /** The cursor or stream id at which both sides' reads begin, or null if no entry can follow. */
   private @Nullable String firstPagePosition = ElementPage.START;
 
   private DeltaSync(RespKey original, KeyType type, RedisLink target, RespWriter writer) {

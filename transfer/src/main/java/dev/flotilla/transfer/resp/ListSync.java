@@ -24,6 +24,10 @@ public final class ListSync {
   private static final long MAX_HEAD_BYTES = 32 << 20;
   private static final int ELEMENT_OVERHEAD_BYTES = 96;
 
+  /**
+   * Where the read of the source is: before, in or after the shared run, or past the point at which
+   * the search for one was given up.
+   */
   private enum Stage {
     HEAD,
     SHARED,
@@ -46,15 +50,24 @@ public final class ListSync {
   private final List<Element> head = new ArrayList<>();
 
   private long headBytes;
+
+  /** The size of {@link #head} at which the shared run is next searched for. */
   private int nextSearch = MATCH_ELEMENTS;
+
   private Stage stage = Stage.HEAD;
   private long[] targetHashes;
+
+  /**
+   * The index in the target at which the shared run begins. The run ends before {@link #sharedTo}.
+   */
   private int sharedFrom;
+
   private int sharedTo;
 
   /**
    * Creates a sync for one list.
    *
+   * @param original reads the list from the source server
    * @param cachedHashes the {@link #hashes} of the target's current elements, or empty if they are
    *     unknown
    */
@@ -66,7 +79,7 @@ public final class ListSync {
     this.writer = writer;
   }
 
-  /** Returns the hashes of the copy's elements after a run that has left both sides equal. */
+  /** Returns the hashes of the copy's elements after {@link #run} has left both sides equal. */
   public long[] hashes() {
     return targetHashes;
   }

@@ -9,7 +9,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A client for one Redis-compatible server in a migration of keys between servers, with a main
  * connection that is opened on demand. After a broken connection or {@link #close}, the next call
- * reconnects.
+ * reconnects. A failure that a retry may overcome is an {@link OutageException}, and a permanent
+ * one is a {@link RefusalException}.
  */
 public final class RedisEndpoint implements AutoCloseable {
   /**
@@ -47,7 +48,10 @@ public final class RedisEndpoint implements AutoCloseable {
     return this;
   }
 
-  /** Switches to the current master. Throws the same exceptions as {@link MasterLocator#locate}. */
+  /**
+   * Switches to the current master, if {@link #followMaster} was called. Throws the same exceptions
+   * as {@link MasterLocator#locate}.
+   */
   public void relocate() {
     RedisAddress master = locator == null ? address : locator.locate();
     if (!master.equals(address)) {

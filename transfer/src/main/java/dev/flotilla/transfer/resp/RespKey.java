@@ -52,7 +52,10 @@ public final class RespKey {
   private final RedisLink link;
   private final ByteString name;
   private final LongSupplier clockMillis;
+
+  /** Reads the expiry times of hash fields. Enabled only if both servers support them. */
   private final FieldExpiryReader fieldExpiry;
+
   private @Nullable KeyType type;
   private boolean isTypeAssumed;
   private @Nullable String problem;

@@ -26,9 +26,17 @@ public final class RespTarget implements KeyTarget {
   private static final int MAX_PLACEHOLDERS = 1_000;
 
   private final RespWriter writer;
+
+  /**
+   * The length of the prefix {@code redis/N/}, which the supplied names have and the server's keys
+   * lack.
+   */
   private final int prefixBytes;
+
   private final List<Element.Group> groups = new ArrayList<>();
   private int placeholders;
+
+  /** Whether no element of the current key has been written yet. */
   private boolean isEmpty;
 
   private RespTarget(int database, RespWriter writer) {
@@ -123,6 +131,7 @@ public final class RespTarget implements KeyTarget {
     }
   }
 
+  /** Rejects a library of Redis functions. */
   @Override
   public void writeLibrary(ByteString code) {
     throw new IllegalStateException("libraries belong to a server, not to one of its databases");

@@ -38,9 +38,15 @@ public final class RespWriter {
   private final RedisLink target;
   private final int maxValueBytes;
   private final boolean isFlotilla;
+
+  /** The target server's time in milliseconds, if the server reveals it. */
   private final TargetClock clock;
+
   private final List<List<ByteString>> commands = new ArrayList<>();
+
+  /** The key of each queued command, to which an error reply is attributed. */
   private final List<ByteString> keys = new ArrayList<>();
+
   private final Map<ByteString, String> failures = new LinkedHashMap<>();
   private final Set<ByteString> streamsWithRejectedConsumerGroups = new LinkedHashSet<>();
 
@@ -94,8 +100,8 @@ public final class RespWriter {
   }
 
   /**
-   * Adds an element, or replaces the element with the same name. A pending entry must already exist
-   * in the stream.
+   * Adds an element, or replaces the element with the same name. An entry that is made pending in a
+   * consumer group must already exist in the stream.
    */
   void add(ByteString key, KeyType type, Element element) {
     switch (element) {

@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Which failures are tried again. The calls never use the channel, so nothing is connected. */
+/**
+ * Tests which failures are retried. The calls never use the channel, so no connection is opened.
+ */
 class EtcdEndpointTest {
   private final List<String> notes = new ArrayList<>();
   private final EtcdEndpoint endpoint =
@@ -27,7 +29,7 @@ class EtcdEndpointTest {
     endpoint.close();
   }
 
-  /** What gRPC reports, by the moment at which the connection ends. */
+  /** Returns the statuses that gRPC reports, depending on when the connection is lost. */
   static List<Status> lostConnections() {
     return List.of(
         Status.UNAVAILABLE.withDescription("io exception"),

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A false end of the source's keys would let a copy delete all later ones in the target. */
+/** If the source's listing ended prematurely, a copy would delete all later keys in the target. */
 class KeyPagesTest {
   private static final KeyValue KEY =
       KeyValue.newBuilder().setKey(ByteString.copyFromUtf8("a")).build();

@@ -15,7 +15,9 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.ObjectNode;
 
-/** Lines that are written from bytes are those that a tree of their fields would print. */
+/**
+ * Tests that export lines written directly from bytes equal the output of the equivalent JSON tree.
+ */
 final class ExportMarkersTest {
   private final ByteArrayOutputStream out = new ByteArrayOutputStream();
   private final ExportMarkers.Writer writer = new ExportMarkers.Writer(out);

@@ -9,7 +9,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The lines of collections. Their JSON has single quotes here. */
+/**
+ * Tests the JSON Lines format of exported collections. The JSON in these tests uses single quotes.
+ */
 class ExportedChunkTest {
   private static ExportedChunk parse(String fields) {
     JsonNode line = JsonMapper.shared().readTree(("{'key':'k'," + fields + "}").replace('\'', '"'));

@@ -27,7 +27,7 @@ final class DirectWritesTest {
   private boolean isDown = true;
   private int answers;
 
-  /** An answer arrives only when it is awaited. */
+  /** A fake cluster whose futures complete only when they are joined. */
   private final StoreConnection cluster =
       _ ->
           new CompletableFuture<>() {
@@ -57,7 +57,10 @@ final class DirectWritesTest {
   @AutoClose private ScriptedRedis source;
   @AutoClose private RedisLink link;
 
-  /** The key "list" fails after its first page. All others are strings. */
+  /**
+   * Opens the keys on a fake Redis. Reading "list" fails after its first page; all other keys are
+   * strings.
+   */
   private List<RespKey> open(String... names) throws IOException {
     source =
         new ScriptedRedis(command ->

@@ -16,8 +16,8 @@ final class ListCursorTest {
   }
 
   /**
-   * Reads the numbers below 5,000, while the head moves by so many after each page that had new
-   * ones.
+   * Reads a list of 5,000 elements. Partway through, the list's head moves by {@code shift} after
+   * each page with new elements.
    */
   private static List<Element> read(int shift, int distinctValues) {
     List<Element> read = new ArrayList<>();

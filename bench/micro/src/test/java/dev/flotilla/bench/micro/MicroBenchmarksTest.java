@@ -13,7 +13,7 @@ import org.openjdk.jmh.runner.options.OptionsBuilder;
 import org.openjdk.jmh.runner.options.TimeValue;
 import org.openjdk.jmh.runner.options.VerboseMode;
 
-/** Nothing is measured here: every benchmark is run for an instant, so that none of them rots. */
+/** Runs every benchmark briefly to check that it still works. Nothing is measured. */
 final class MicroBenchmarksTest {
   @Test
   void everyBenchmarkRuns() throws RunnerException {

@@ -7,7 +7,10 @@ import dev.flotilla.proto.kv.v1.Command;
 import org.junit.jupiter.api.Test;
 
 final class SetCommandsTest {
-  /** A command with an old number would be answered from its session, and nothing measured. */
+  /**
+   * A command with a reused sequence number would be deduplicated, so the benchmark would measure
+   * nothing.
+   */
   @Test
   void everyCommandHasTheNextNumber() throws InvalidProtocolBufferException {
     SetCommands commands = new SetCommands(2 * MicroBenchmark.BATCH, 100);

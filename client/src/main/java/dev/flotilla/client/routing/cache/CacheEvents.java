@@ -17,7 +17,7 @@ public interface CacheEvents {
   /** Records keys served from records that a roll call had to fetch. */
   default void onFetch(int keys) {}
 
-  /** Records keys that fell back to an ordinary read at the leader. */
+  /** Records keys that the cache could not serve, and that were read from the leader instead. */
   default void onFallback(int keys) {}
 
   /** Records keys served as stale reads, without waiting for a roll call. */

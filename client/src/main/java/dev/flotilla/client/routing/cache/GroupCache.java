@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  * invalidation log ("journal" on the wire) up to which they are current. The position advances with
  * each roll call (the balancer's ReadIndex-style quorum check, which confirms the leader and
  * returns the invalidated keys). A fill number identifies a leader's response, and is stored with
- * the records that the response brought.
+ * the records that the response brought. An address is a record's location in the {@link
+ * RecordCache}, which all groups share.
  */
 final class GroupCache {
   /**

@@ -27,6 +27,9 @@ import org.jspecify.annotations.Nullable;
  * of the leader's invalidation log, and a fill number identifies the response that brought a cached
  * record. A read that the cache cannot serve falls back to the ordinary path, a normal query to the
  * leader.
+ *
+ * <p>A {@link Lookup} is one read, with parallel arrays for the hash, group and record of each key.
+ * An address is a record's location in the cache.
  */
 final class GroupRollCaller {
   private static final int TIMEOUT_MILLIS = 1_000;
@@ -67,7 +70,9 @@ final class GroupRollCaller {
    */
   final ServedKeys servedKeys = new ServedKeys();
 
+  /** Schedules the rounds of all groups, sends their requests, and completes the reads. */
   private final RollCalls rollCalls;
+
   private final RecordCache cache;
   private List<Lookup> waiting = new ArrayList<>();
 
@@ -266,7 +271,7 @@ final class GroupRollCaller {
         current.leaderHasAnswered
             ? current.term
             : Math.max(groupCache.term(), current.leader.term());
-    // With true, missingVotes counts the pending replies as votes.
+    // The argument true counts the pending replies as votes.
     while (current.hedged || current.missingVotes(voters, term, true) > 0) {
       int node = rollCalls.voters.next(voters, current);
       if (node == 0) {

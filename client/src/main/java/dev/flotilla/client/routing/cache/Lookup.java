@@ -9,10 +9,10 @@ import java.util.List;
  * the leader and returns the invalidated keys).
  */
 public abstract class Lookup {
-  /** The number of keys above which the read falls back to an ordinary read at the leaders. */
+  /** The number of keys above which the read falls back to an uncached read at the leaders. */
   public static final int MAX_KEYS = 1_024;
 
-  /** The total size of values above which the read falls back to an ordinary read. */
+  /** The total size of values above which the read falls back to an uncached read. */
   static final int MAX_VALUE_BYTES = 1 << 20;
 
   final List<ByteString> keys;
@@ -25,8 +25,9 @@ public abstract class Lookup {
   final CachedRecord[] records;
 
   /**
-   * Whether the records must have been cached before the read began to wait, which makes a read of
-   * several groups atomic.
+   * Whether the records must have been cached before the read began to wait. Groups confirm their
+   * records at different times, but such records were all current when the wait began, which makes
+   * a read of several groups atomic.
    */
   boolean needsOlderRecords;
 
@@ -47,7 +48,13 @@ public abstract class Lookup {
   boolean lacksRecord;
 
   boolean ended;
+
+  /**
+   * The number of keys that count as cache misses, because they were fetched after the read
+   * arrived.
+   */
   int fetchedKeys;
+
   int valueBytes;
   long groupMillis;
 
@@ -75,7 +82,7 @@ public abstract class Lookup {
   /** Called on the event loop when all records are available. */
   protected abstract void onFound();
 
-  /** Called on the event loop when the keys need an ordinary read. */
+  /** Called on the event loop when the keys need an uncached read at the leaders. */
   protected abstract void onFallback();
 
   /** Returns the record of the key at this index. */

@@ -72,7 +72,7 @@ final class RollCallRound {
 
   /**
    * The reads that wait for this round. After the leader's response, only those that have their
-   * records remain. Empty once they have fallen back to ordinary reads.
+   * records remain. Empty once they have fallen back to uncached reads from the leader.
    */
   List<Lookup> lookups;
 

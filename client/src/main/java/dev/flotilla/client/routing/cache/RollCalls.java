@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A round is one roll call of one group. The rounds of all groups begin together, so that each
  * node gets one message for all of them. A slow group delays the others only until the next
- * periodic check, and a group at another site not at all.
+ * periodic check, and a group at another site not at all. A {@link Lookup} is one read of some
+ * keys, and an address is a record's location in the {@link RecordCache}.
  */
 public final class RollCalls {
   /** How old the records of {@link #readStale} may be, unless the nodes are at other sites. */
@@ -45,8 +46,8 @@ public final class RollCalls {
   private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   /**
-   * The number of rounds after which a read that still lacks a record falls back to an ordinary
-   * read.
+   * The number of rounds after which a read that still lacks a record falls back to an uncached
+   * read at the leader.
    */
   private static final int MAX_ROUNDS = 3;
 
@@ -71,7 +72,10 @@ public final class RollCalls {
 
   final RecordCache cache;
   final CacheEvents events;
+
+  /** Chooses the voters that a roll call queries. */
   final VoterSelector voters;
+
   final IntFunction<GroupView.@Nullable Leader> leaders;
 
   private final LiveLayout layouts;
@@ -149,7 +153,7 @@ public final class RollCalls {
   // ---- reads ----
 
   /**
-   * Starts a linearizable read. Returns false, and never calls back, if the read needs an ordinary
+   * Starts a linearizable read. Returns false, and never calls back, if the read needs an uncached
    * query to the leader.
    */
   public boolean read(Lookup lookup) {

@@ -65,6 +65,7 @@ final class VoterSelector {
   }
 
   void recordReply(int node, Reply reply, long nowNanos) {
+    // APPLIED is the outcome of any successful request, including a query.
     if (reply.getOutcome() != Outcome.OUTCOME_APPLIED) {
       recordSlow(node, nowNanos);
     } else if (!unresponsive.isEmpty()) {

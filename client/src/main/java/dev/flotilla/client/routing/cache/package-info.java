@@ -11,8 +11,9 @@
  *       wire), and the keys that the cache lacks. Concurrently, it queries enough other voters for
  *       a majority.
  *   <li>The leader responds once it has applied all that it had committed. The cache drops the
- *       changed records, or all of the group's records if the cursor is unknown. The fetched
- *       records are as of the same log position, and only they can later serve reads.
+ *       changed records, or all of the group's records if the cursor is unknown. The response also
+ *       brings the missing records, as of the same log position. Only records that were fetched in
+ *       this way can later serve reads.
  *   <li>If a majority of the voters that the leader names is in no later term, no other leader had
  *       been elected when the reads arrived. So the cache reflects every write acknowledged by
  *       then.

@@ -156,6 +156,7 @@ final class BatchCall {
         for (int i = 0; i < decided.length; i++) {
           KvAnswer result = decided[i];
           if (result != null) {
+            // Report each write to the router's metrics, as if it had been sent individually.
             router.events.finished(writes.get(i).op(), result, tookNanos);
           }
         }

@@ -40,6 +40,8 @@ final class CachedCall extends Lookup {
    * @param options the call's options, with a non-zero timeout
    */
   CachedCall(Router router, KvRequest.Read read, CallOptions options) {
+    // An atomic lookup of one key, whose index is 0. The cache then calls onFound() or
+    // onFallback().
     super(List.of(read.key()), true);
     this.router = router;
     this.read = read;

@@ -28,7 +28,7 @@ final class CombinedWrites {
 
   /**
    * Reports a batch's waits and retries to each unanswered write's {@link PhaseTimer}, which breaks
-   * down that write's latency.
+   * down that write's latency. Implements {@link RetryPolicy} only to be notified of them.
    */
   private record SharedTimer(List<Pending> writes) implements RetryPolicy {
     @Override
@@ -65,6 +65,7 @@ final class CombinedWrites {
     this.queue = new GroupCommit<>(environment, router::wanRttNanos, Runnable::run, this::send);
   }
 
+  /** Returns whether the write may join a batch. A write that returns a value is not combinable. */
   boolean accepts(KvRequest.Write write) {
     return write.combinable()
         && BatchCall.sizeOf(write) <= BatchCall.MAX_BYTES

@@ -61,8 +61,10 @@ public final class GroupCommit<T> {
   /**
    * Creates an empty queue.
    *
-   * @param wanRttNanos supplies the round-trip time to other sites, or 0. Between sites no write
-   *     waits, because writes are then in flight due to latency rather than a lack of capacity
+   * @param environment supplies the clock and the timer
+   * @param wanRttNanos supplies the round-trip time to other data centres, or 0 if there are none.
+   *     Between data centres no write waits, because writes are then in flight due to latency
+   *     rather than a lack of capacity
    * @param executor runs {@code send}; writes that are added before it runs join the same batch
    */
   public GroupCommit(

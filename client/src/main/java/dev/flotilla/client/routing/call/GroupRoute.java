@@ -42,8 +42,13 @@ final class GroupRoute {
   final GroupBreaker breaker;
   final RetryBudget retries;
   final RetryBudget largeRetries;
+
+  /** The round-trip time to the farthest member, or 0 within one data centre. */
   final WanRtt wanRtt;
+
   final LeaderFinder finder;
+
+  /** Chooses a nearby voter for stale reads while the leader is in another data centre. */
   final NearReplica nearReplicas;
 
   /**

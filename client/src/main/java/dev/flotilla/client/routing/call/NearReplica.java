@@ -24,7 +24,12 @@ final class NearReplica {
   private static final long EXCLUSION_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final GroupMembership members;
+
+  /**
+   * The round-trip time to the farthest member, which is 0 if all are in this site (data centre).
+   */
   private final WanRtt wanRtt;
+
   private final NodeConnections nodes;
   private final LeaderFinder finder;
   private final Map<Integer, Long> excludedUntilNanos = new ConcurrentHashMap<>();

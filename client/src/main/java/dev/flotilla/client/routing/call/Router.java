@@ -69,7 +69,9 @@ public final class Router implements KvService, MvccService, LiveLayout {
    *
    * @param initial the initial layout, whose addresses take precedence over those that the cluster
    *     reports later
-   * @param coordinator creates the transaction coordinator, normally {@code Coordinator::new}
+   * @param events the metrics listener
+   * @param coordinator creates the transaction coordinator, normally {@code Coordinator::new}, from
+   *     the view of this router through which it sends the steps of two-phase commits
    * @throws IllegalArgumentException when the table assigns slots to a group that is not in the
    *     layout
    */

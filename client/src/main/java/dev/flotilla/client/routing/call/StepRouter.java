@@ -82,6 +82,7 @@ public final class StepRouter {
     return random;
   }
 
+  /** Returns the listener that records the router's metrics. */
   public RouterEvents events() {
     return router.events;
   }

@@ -18,6 +18,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param sessionSlot the slot that stores the command's retry session (a client session for
  *     deduplication), and by which retries are therefore routed
+ * @param bytes the size of the writes' keys and values
  */
 public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int bytes)
     implements GroupRequest<GroupAnswer> {

@@ -8,8 +8,9 @@ import dev.flotilla.proto.client.v1.Reply;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Adapts a {@link RawRequest} to the router (the component that sends each request to its group's
- * leader), passing the bytes of the request and the response through unchanged.
+ * Adapts a {@link RawRequest}, which is already encoded for a group's state machine, to the router
+ * that sends each request to its group's leader. The bytes of the request and the response pass
+ * through unchanged.
  */
 public record BytesRequest(RawRequest request) implements GroupRequest<RawAnswer> {
   @Override
@@ -22,6 +23,7 @@ public record BytesRequest(RawRequest request) implements GroupRequest<RawAnswer
     return request instanceof RawRequest.Command ? Op.RAW_COMMAND : Op.RAW_QUERY;
   }
 
+  /** Returns whether the response may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   @Override
   public boolean largeAnswer() {
     return request instanceof RawRequest.Query query && query.large();

@@ -18,6 +18,7 @@ public interface GroupRequest<A extends GroupAnswer> {
   /** Returns the group that serves the request under this slot table. */
   int group(SlotTable slots);
 
+  /** Returns the type of operation, for metrics and the audit log. */
   Op op();
 
   default boolean isWrite() {

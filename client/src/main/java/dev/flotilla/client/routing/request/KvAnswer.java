@@ -14,8 +14,9 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The result of a request to a group of the sharded store. Keys expire by the group's clock, a
- * replicated time that advances with the timestamps of its log entries.
+ * The result of a request to a group of the sharded store, whose keys are spread over the groups by
+ * slot, unlike etcd's keys. Keys expire by the group's clock, a replicated time that advances with
+ * the timestamps of its log entries.
  */
 public sealed interface KvAnswer extends GroupAnswer {
   /** Converts a state machine's command result to a response. */

@@ -22,9 +22,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request to the sharded store. Its kinds differ in how the router (the component that sends a
- * request to its group's leader) handles them. An operation on a key is a message of kv.proto that
- * passes through unchanged; its {@link Operation} describes it.
+ * A request to the sharded store, whose keys are spread over the groups by slot, unlike etcd's
+ * keys. The kinds of request differ in how the router (the component that sends a request to its
+ * group's leader) handles them. An operation on a key is a message of kv.proto that passes through
+ * unchanged; its {@link Operation} describes it.
  */
 public sealed interface KvRequest {
   /** The response size up to which a caller need not reserve memory before a read. */

@@ -37,6 +37,7 @@ public final class LevelCheck {
       case KvRequest.Count unused -> QueryOperation.COUNT.level();
       // Lists the Redis hashes whose expired fields are due for removal.
       case KvRequest.ExpiredFieldKeys unused -> QueryOperation.DUE_KEYS.level();
+      // Sums the storage that keys use.
       case KvRequest.Sizes unused -> QueryOperation.SIZES.level();
     };
   }

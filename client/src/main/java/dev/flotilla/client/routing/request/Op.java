@@ -8,7 +8,8 @@ import java.util.stream.Stream;
 
 /**
  * The operation type of a request, for metrics and the audit log. There is one instance for each
- * operation on sharded keys (as opposed to etcd's keys), and one for each other kind of request.
+ * operation on the keys that are sharded by slot, and one for each other kind of request. The
+ * {@code MVCC} types address an etcd-style store, which lives in a single group.
  */
 public final class Op {
   public static final Op MVCC_COMMAND = new Op("mvcc_command", true);

@@ -2,7 +2,10 @@ package dev.flotilla.client.routing.request;
 
 import com.google.protobuf.ByteString;
 
-/** The result of a {@link RawRequest}. */
+/**
+ * The result of a {@link RawRequest}, a command or query that the caller has already encoded for a
+ * group's state machine.
+ */
 public sealed interface RawAnswer extends GroupAnswer permits RawAnswer.Answered, KvAnswer.Failed {
 
   /**

@@ -28,7 +28,10 @@ import java.io.IOException;
 import java.util.ArrayList;
 import org.jspecify.annotations.Nullable;
 
-/** Routes and encodes a request to a group of the sharded store, and decodes the response. */
+/**
+ * Routes and encodes a request to a group that owns slots, as opposed to an etcd-style group, and
+ * decodes the response.
+ */
 public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int group(SlotTable slots) {
@@ -50,6 +53,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
     return request.op();
   }
 
+  /** Returns whether the response may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   @Override
   public boolean largeAnswer() {
     return request.largeAnswer();

@@ -92,6 +92,7 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
     return (read.hasLocked() ? result.setLocked(read.getLocked()) : result).build();
   }
 
+  /** Sets the response's flag that an earlier attempt to send the command may still take effect. */
   @Override
   public GroupAnswer markInDoubt(GroupAnswer answer) {
     return answer instanceof StepAnswer step

@@ -20,7 +20,8 @@ final class TxnValidation {
    * is none.
    */
   static @Nullable OpFailed validate(KvRequest.Txn txn, int maxBytes) {
-    // A transaction may be larger if only its outcome, not each result, is stored for retries.
+    // The limit for users' transactions (MAX_PUBLIC_OPS) is lifted to MAX_OPS if only the outcome,
+    // not each result, is stored for retries.
     int maxOps = txn.outcomeOnly() ? TxnLimits.MAX_OPS : TxnLimits.MAX_PUBLIC_OPS;
     if (txn.ops().size() > maxOps) {
       return opFailed(

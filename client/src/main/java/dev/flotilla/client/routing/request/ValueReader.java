@@ -35,7 +35,7 @@ public final class ValueReader {
 
   /**
    * Reads a value that may be larger than the request allows. A {@link Found} answer is always
-   * {@linkplain Found#complete complete}.
+   * {@linkplain Found#complete complete}: it has the value, and not just its size.
    *
    * @param get the read, whose {@code maxValueBytes} is the size that needs no reservation
    */

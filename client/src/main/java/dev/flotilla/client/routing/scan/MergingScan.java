@@ -71,8 +71,10 @@ public final class MergingScan implements PagedScan {
     if (scan.range().isEmpty()) {
       return CompletableFuture.completedFuture(new KvAnswer.Keys(0, 0, List.of(), null));
     }
+    // A scan of given slots goes slot by slot instead of in key order. One group responds, so there
+    // is nothing to merge.
     if (scan.slots() != null) {
-      return service.execute(scan, options); // one group answers, so there is nothing to merge
+      return service.execute(scan, options);
     }
     int groups = groupsOf(scan.range(), service.slots()).size();
     int keysPerGroup = withMargin(scan.limit() / groups, scan.limit());
@@ -188,8 +190,8 @@ public final class MergingScan implements PagedScan {
     }
 
     /**
-     * Returns a partial page instead of a lock or timeout failure, if the scan has made progress.
-     * The next page resumes there.
+     * Returns a partial page instead of a failure if the scan made progress before it timed out or
+     * met a key that a transaction has locked. The next page resumes there.
      */
     private KvAnswer partialPageOrFailure(KvAnswer failure, KeyInterval unread) {
       return failure instanceof KvAnswer.Failed failed

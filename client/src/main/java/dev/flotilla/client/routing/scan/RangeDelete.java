@@ -182,7 +182,10 @@ public final class RangeDelete {
     return scanner.page(KvRequest.Scan.names(range, limit), options);
   }
 
-  /** Delays the end of a step until a watcher has had the time to read its messages. */
+  /**
+   * Delays the end of a step until a watcher has had the time to read its messages. The groups
+   * report with each page how many watch messages one delete causes.
+   */
   private CompletableFuture<Progress> throttle(
       Progress after, KvAnswer.Keys page, long startNanos) {
     long messages = (long) page.keys().size() * page.messagesPerDelete();

@@ -16,14 +16,17 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Node 1 leads. The balancer is in one of three sites, each with one voter. */
+/**
+ * Tests roll calls across three sites with one voter each. Node 1 leads, and the balancer is in one
+ * of the sites.
+ */
 class DistantRollCallsTest {
   private static final long ANY_ROUND = -Duration.ofHours(1).toNanos();
 
   private final RollScene scene = new RollScene();
   private int written;
 
-  /** The round trips to the nodes 1, 2 and 3. The key "a" is then cached. */
+  /** Sets the round-trip times to nodes 1, 2 and 3, and caches the key "a". */
   private void place(int... millis) {
     for (int node = 1; node <= 3; node++) {
       scene.roundTrips.put(node, Duration.ofMillis(millis[node - 1]));
@@ -153,9 +156,9 @@ class DistantRollCallsTest {
     assertThat(scene.calls.isUnreserved(key)).isTrue();
   }
 
-  // ---- answers out of order ----
+  // ---- out-of-order replies ----
 
-  /** Begins a round, and returns its call to the leader. The voter answers when the test says. */
+  /** Starts a round and returns its call to the leader. Turns off automatic replies. */
   private Call call(String key, List<Read> reads) {
     scene.answering.clear();
     scene.pass(2);

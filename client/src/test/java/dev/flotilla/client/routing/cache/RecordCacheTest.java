@@ -41,7 +41,10 @@ class RecordCacheTest {
     return cache.find(KeyHash.of(key), key, GROUP, 0);
   }
 
-  /** The cache may forget any record, but must give no other than the last of its hash. */
+  /**
+   * Runs random operations against a model and returns the hit count. The cache may evict any
+   * record, but may return only the latest record stored under a hash.
+   */
   private static int hitsBesideModel(long seed, int keys, int maxValue, IntToLongFunction hashes) {
     SplittableRandom random = new SplittableRandom(seed);
     RecordCache cache = new RecordCache(SHARE / 2);

@@ -209,7 +209,7 @@ class RollCallsTest {
     assertThat(next.result).as("an answer to the round before").isEqualTo(WAITS);
   }
 
-  // ---- silence and late answers ----
+  // ---- unresponsive nodes and late responses ----
 
   @Test
   void silenceSendsAllReadsTheOrdinaryWayUntilTheRoundEnds() {
@@ -277,7 +277,7 @@ class RollCallsTest {
     assertThat(scene.get("b")).isEqualTo("new");
   }
 
-  // ---- guesses ----
+  // ---- speculative reads ----
 
   @Test
   void aGuessAnswersNoReadAndEndsWithTheNextChange() {

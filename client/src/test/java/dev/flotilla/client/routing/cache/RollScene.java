@@ -56,7 +56,7 @@ final class RollScene implements LiveLayout, NodeConnections {
   }
 
   static final class Read extends Lookup {
-    /** Its values, or why it has none. */
+    /** The values read, or {@code WAITS} or {@code MISSED}. */
     String result = WAITS;
 
     Read(String... keys) {
@@ -84,7 +84,7 @@ final class RollScene implements LiveLayout, NodeConnections {
   /** The round trips that the connections report. */
   final Map<Integer, Duration> roundTrips = new HashMap<>();
 
-  /** The nodes that answer by themselves, after their round trip. */
+  /** The nodes that respond automatically after their round-trip time. */
   final Set<Integer> answering = new HashSet<>();
 
   /** How often each node was asked. */
@@ -106,7 +106,7 @@ final class RollScene implements LiveLayout, NodeConnections {
   private final List<String> changes = new ArrayList<>();
   private Layout layout = layout(slot -> 1, Levels.V0_5);
 
-  /** The replica of node n has the number 100 + n. */
+  /** Returns voters in which node n has the incarnation 100 + n. */
   static List<Voter> voters(int... nodes) {
     return IntStream.of(nodes)
         .mapToObj(node -> Voter.newBuilder().setNode(node).setIncarnation(100 + node).build())
@@ -154,7 +154,7 @@ final class RollScene implements LiveLayout, NodeConnections {
     return read;
   }
 
-  /** Reads while all nodes answer at once. */
+  /** Reads the keys while all nodes respond immediately. */
   String get(String... keys) {
     Read read = read(keys);
     answerAll();

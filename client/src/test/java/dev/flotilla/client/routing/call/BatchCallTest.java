@@ -60,7 +60,7 @@ class BatchCallTest extends RouterScene {
     return answers(requests, CallOptions.DEFAULT);
   }
 
-  /** The number of writes in each command sent; 0 for one that is no batch. */
+  /** Returns the number of writes in each command sent, or 0 for a command that is not a batch. */
   private List<Integer> sizes() {
     return nodes.asked.stream()
         .map(asked -> asked.command().getBatch().getCommandsCount())

@@ -18,7 +18,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Node 1 leads, 150 ms away, and as far from its majority. Node 3 is beside the router. */
+/**
+ * Tests routing over a WAN. The leader, node 1, is 150 ms from both the router and its majority.
+ * Node 3 is next to the router.
+ */
 final class DistantRouterTest extends RouterScene {
   private static final Duration FAR = Duration.ofMillis(150);
 
@@ -41,7 +44,7 @@ final class DistantRouterTest extends RouterScene {
     nodes.probesAt.clear();
   }
 
-  /** Returns the nodes that a stale read asks. */
+  /** Performs a stale read and returns the nodes that it queried. */
   private List<Integer> readStale() {
     nodes.asked.clear();
     CompletableFuture<KvAnswer> answer =
@@ -89,7 +92,7 @@ final class DistantRouterTest extends RouterScene {
     pass(1_500);
     nodes.lead(GROUP, 2, 2);
 
-    // The next round, its answer, and the write.
+    // Allow for the next round of probes, its response, and the write.
     pass(150 + 250 + 250);
     assertThat(answer.getNow(null)).isInstanceOf(KvAnswer.Written.class);
   }

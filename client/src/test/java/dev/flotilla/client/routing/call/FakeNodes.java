@@ -33,7 +33,7 @@ import java.util.function.Consumer;
  */
 public final class FakeNodes implements NodeConnections {
 
-  /** What a node was asked, probes left out. */
+  /** A request that a node received, other than a probe. */
   record Asked(int node, Command command, Query query, long atMillis) {}
 
   private final ManualTime time;
@@ -50,7 +50,7 @@ public final class FakeNodes implements NodeConnections {
   int effects;
   Map<Integer, String> wanted = new HashMap<>();
 
-  /** The nodes that hear no leader. */
+  /** The nodes that have lost contact with their leader. */
   final Set<Integer> cutOff = new HashSet<>();
 
   /** The nodes whose round trip is unknown until they are asked something. */
@@ -77,7 +77,10 @@ public final class FakeNodes implements NodeConnections {
     roundTrip = delay;
   }
 
-  /** Gives the nodes 1, 2, ... round trips. A leader also needs the shortest to another site. */
+  /**
+   * Sets the round-trip times to nodes 1, 2, and so on. Requests that need a quorum also take
+   * {@code toMajority}.
+   */
   void place(Duration toMajority, int... millis) {
     this.toMajority = toMajority;
     for (int i = 0; i < millis.length; i++) {
@@ -85,7 +88,7 @@ public final class FakeNodes implements NodeConnections {
     }
   }
 
-  /** What a node that does not lead says about who does. */
+  /** Sets the leader hint that the node returns when it is not the leader. */
   void believe(int node, Leader leader) {
     believed.put(node, leader);
   }
@@ -109,7 +112,7 @@ public final class FakeNodes implements NodeConnections {
     frozen.add(node);
   }
 
-  /** The next requests to a node, probes left out, are answered so. */
+  /** Queues the replies to the node's next requests, excluding probes. */
   void script(int node, Reply... replies) {
     for (Reply reply : replies) {
       scripted.computeIfAbsent(node, n -> new ArrayDeque<>()).add(reply);
@@ -121,7 +124,7 @@ public final class FakeNodes implements NodeConnections {
     silent = true;
   }
 
-  /** Everything without an answer gets the one of a broken stream. */
+  /** Fails all unanswered requests as if their streams had broken. */
   void breakStreams() {
     silent = false;
     List<Runnable> all = new ArrayList<>(breakers);
@@ -159,7 +162,7 @@ public final class FakeNodes implements NodeConnections {
           int timeoutMillis,
           Consumer<Reply> onReply) {
         if (!down.contains(node) && minIndex > applied.getOrDefault(node, 0L)) {
-          // Nothing ever happens after that index.
+          // The requested index is never applied, so the query times out.
           Reply late = refused(ErrorCode.ERROR_CODE_TIMEOUT, null);
           time.after(timeoutMillis * 1_000_000L, () -> onReply.accept(late));
           return;

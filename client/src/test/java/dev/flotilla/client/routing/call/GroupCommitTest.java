@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** When a write waits for others, and what ends its wait. */
+/** Tests when writes are queued for a batch, and what flushes the queue. */
 class GroupCommitTest {
   private final ManualTime time = new ManualTime();
   private final List<Integer> batchSizes = new ArrayList<>();

@@ -33,7 +33,9 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Groups come and go and slots move while requests are in flight. */
+/**
+ * Tests the router when groups are added or removed and slots move while requests are in flight.
+ */
 final class LayoutChangeTest extends RouterScene {
   private static final int LATER = 2;
   private static final int LATER_NODE = 4;

@@ -36,7 +36,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A router whose follower of {@code meta} is behind: the history of meta never answers. */
+/**
+ * Tests how a router learns the feature level when its copy of the metadata is stale: watch queries
+ * to the metadata group always time out.
+ */
 final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
   private static final KvAnswer COMMITTED = new KvAnswer.Committed(1, 1, List.of());
   private static final List<GroupView.Member> MEMBERS =

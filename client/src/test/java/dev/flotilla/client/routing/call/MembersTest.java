@@ -22,7 +22,7 @@ import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** Groups whose members are not those of the configuration any more. */
+/** Tests routing to groups whose membership no longer matches the router's configuration. */
 final class MembersTest extends RouterScene {
 
   private static Members members(long term, long index, int... nodes) {
@@ -51,7 +51,7 @@ final class MembersTest extends RouterScene {
     assertThat(router.groups().getFirst().leader()).isEqualTo(new Leader(9, 4));
   }
 
-  /** Else nobody would ever ask a leader outside the configuration whose connection broke. */
+  /** Otherwise the router would never retry an unconfigured leader after its connection broke. */
   @Test
   void aForgottenLeaderIsAskedAgainAlthoughItsTermIsNoNews() {
     LeaderCache leaders = new LeaderCache();
@@ -78,8 +78,8 @@ final class MembersTest extends RouterScene {
   }
 
   /**
-   * Members may report addresses that only they can reach, and the group meta has those from before
-   * the cluster moved.
+   * Members may report addresses that only they can reach, and the metadata group may hold
+   * addresses from before the cluster moved.
    */
   @Test
   void aConfiguredAddressWinsOverAReportedOne() {
@@ -97,7 +97,7 @@ final class MembersTest extends RouterScene {
         .containsExactly("outside:1", "inside:2");
   }
 
-  /** The group meta may have addresses from before the cluster moved. */
+  /** The metadata group may hold addresses from before the cluster moved. */
   @Test
   void aConfiguredAddressWinsOverOneThatAnotherGroupReports() {
     Members joined =
@@ -169,9 +169,7 @@ final class MembersTest extends RouterScene {
     assertThat(nodesAsked()).endsWith(4);
   }
 
-  /**
-   * The wish of a leader that was deposed before it could commit it has a high index and no future.
-   */
+  /** A deposed leader's uncommitted membership may have a higher index, but never takes effect. */
   @Test
   void aMembershipOfANewerTermWinsOverAHigherIndex() {
     router.learn(GROUP, members(3, 900, 1, 2, 3, 9));
@@ -199,7 +197,7 @@ final class MembersTest extends RouterScene {
             .addMembers(Member.newBuilder().setNode(2).setVoter(true))
             .addMembers(Member.newBuilder().setNode(8).setVoter(true))
             .build());
-    // Node 2 is found where the configuration says; nobody knows where node 8 is.
+    // Node 2 has a configured address, but node 8 has no known address.
     assertThat(known()).containsExactly(2);
     router.learn(GROUP + 1, members(9, 12, 7)); // a group that is not known here
     assertThat(known()).containsExactly(2);

@@ -28,14 +28,16 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /**
- * What a caller is told: outcomes, deadlines, retries and their budget, the breaker, identities.
+ * Tests the router's outcomes, deadlines, retries and retry budget, circuit breaker and client
+ * identities.
  */
 final class RouterAnswerTest extends RouterScene {
 
   // ---- outcomes ----
 
   /**
-   * H31: the end of a request is told once, and "not executed" is never said of what may have been.
+   * H31: a request completes once, and is never reported as not applied if it may have been
+   * applied.
    */
   @Test
   void unknownStaysUnknownWhenALaterAttemptWasNotApplied() {
@@ -61,7 +63,10 @@ final class RouterAnswerTest extends RouterScene {
     assertThat(answer.join()).isInstanceOf(KvAnswer.Written.class);
   }
 
-  /** H57: nobody knows any more what became of an earlier attempt that was not ours to see. */
+  /**
+   * H57: the caller may have made an earlier attempt that this router did not see, and its outcome
+   * expired with the session.
+   */
   @Test
   void anExpiredSessionOfACallerLeavesItUnknown() {
     warmUp(1, 3);
@@ -198,7 +203,8 @@ final class RouterAnswerTest extends RouterScene {
     }
     time.pass(Duration.ofSeconds(2));
     assertThat(answers).allMatch(answer -> failed(answer).code() == FailureCode.OVERLOADED);
-    // 100 first attempts, 10 in reserve, 20 earned, 10 a second by time.
+    // 100 first attempts, plus the retry budget: 10 initially, 20 earned by requests, and 10 per
+    // second.
     assertThat(nodes.asked.size()).isBetween(110, 100 + 10 + 20 + 20);
   }
 
@@ -216,7 +222,7 @@ final class RouterAnswerTest extends RouterScene {
     assertThat(answers).allMatch(answer -> answer.join() instanceof KvAnswer.Written);
   }
 
-  /** A leader that hands over refuses writes, but answers the reads that look for the leader. */
+  /** During a transfer, the leader rejects writes but still answers leader discovery probes. */
   @Test
   void aSlowTransferOfLeadershipFailsNoWriteBeforeItsDeadline() {
     router = router(RouterOptions.defaults().withRetries(16, 10));
@@ -264,7 +270,7 @@ final class RouterAnswerTest extends RouterScene {
     assertThat(nodesAsked()).containsExactly(1, 2);
   }
 
-  /** UNAVAILABLE says that disks are full, and somebody would look for space. */
+  /** UNAVAILABLE indicates full disks, which would mislead the operator. */
   @Test
   void aGroupWhoseReplicasHaveFailedHasNoLeader() {
     router = router(RouterOptions.defaults().withRetries(2, 100));
@@ -296,7 +302,7 @@ final class RouterAnswerTest extends RouterScene {
     time.pass(Duration.ofSeconds(2));
     assertThat(large.join()).isInstanceOf(KvAnswer.Absent.class);
 
-    // Each is refused once, and their retries use up their budget.
+    // Each large read is rejected once, and the retries exhaust the budget for large reads.
     for (int i = 0; i < 60; i++) {
       nodes.script(1, FakeNodes.refused(ErrorCode.ERROR_CODE_OVERLOADED, null));
       readLarge();
@@ -446,7 +452,9 @@ final class RouterAnswerTest extends RouterScene {
     assertThat(command.getAckedBelow()).isEqualTo(40);
   }
 
-  /** Every balancer must give a client the same identity: a format. */
+  /**
+   * The hash is a fixed format, because every balancer must derive the same identity for a client.
+   */
   @Test
   void aClientsNameBecomesTheSameIdentityEverywhere() {
     CallerIdentity identity = CallerIdentity.of("abc", 1, 0);
@@ -492,7 +500,9 @@ final class RouterAnswerTest extends RouterScene {
         .isEqualTo(FailureCode.NO_LEADER);
   }
 
-  /** Else the request would count as under way for good, and its caller wait for good. */
+  /**
+   * Otherwise the request would stay in flight forever, and its caller would never get a response.
+   */
   @Test
   void aFaultInWhoCountsAnswersKeepsNobodyFromHisAnswer() {
     warmUp(1, 3);

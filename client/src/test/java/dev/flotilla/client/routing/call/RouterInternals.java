@@ -2,7 +2,7 @@ package dev.flotilla.client.routing.call;
 
 import dev.flotilla.client.routing.GroupView;
 
-/** What the tests of other packages need of a router's inside. */
+/** Exposes router internals to tests in other packages. */
 public final class RouterInternals {
   private RouterInternals() {}
 
@@ -10,7 +10,7 @@ public final class RouterInternals {
     router.leaders.learn(group, new GroupView.Leader(node, 1));
   }
 
-  /** The lowest number that the router may still send to the slot's owner. */
+  /** Returns the lowest sequence number that the router may still send to the slot's owner. */
   public static long lowestInFlight(Router router, int slot) {
     return router.table.ownerOf(slot).session.lowestInFlight();
   }

@@ -23,10 +23,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 
-/**
- * What every test of the router starts from: one group of nodes 1, 2, 3, and time that a test
- * moves.
- */
+/** The base fixture of the router tests: one group on nodes 1, 2 and 3, and a manual clock. */
 public abstract class RouterScene {
   static final int GROUP = 1;
 

@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The way to a leader: finding one, following it, doing without. */
+/** Tests leader discovery, redirects, failover and reads that need no leader. */
 final class RouterTest extends RouterScene {
 
   // ---- finding the leader ----
@@ -68,7 +68,7 @@ final class RouterTest extends RouterScene {
       put("k" + i);
     }
     time.pass(Duration.ofSeconds(1));
-    // Three members a round, 25 to 50 ms apart once the pause has grown.
+    // Each round probes three members. After backoff, rounds are 25 to 50 ms apart.
     assertThat(nodes.probesAt.size()).isBetween(3 * 18, 3 * 45);
   }
 
@@ -83,9 +83,7 @@ final class RouterTest extends RouterScene {
     assertThat(time.pending()).isZero();
   }
 
-  /**
-   * Under load the leader may be slower than a round of asking; that must not make it unfindable.
-   */
+  /** Under load, the leader may take longer to reply than a discovery round lasts. */
   @Test
   void aLeaderThatAnswersSlowlyIsFoundAllTheSame() {
     nodes.lead(GROUP, 2, 4);
@@ -282,8 +280,8 @@ final class RouterTest extends RouterScene {
   }
 
   /**
-   * A follower of {@code meta} asks for the newest index and then for the events up to it. With the
-   * members in turn, the second read met the replica that is behind every time.
+   * A client that tracks the metadata group reads the latest index and then the events up to it.
+   * With round-robin, the second read could hit the lagging replica every time.
    */
   @Test
   void aStaleReadOfAnIndexGoesToTheMemberThatHasShownIt() {
@@ -304,7 +302,7 @@ final class RouterTest extends RouterScene {
     assertThat(answers.get(2)).isDone();
   }
 
-  /** The simulator depends on it: one seed, one history. */
+  /** The simulator relies on this determinism. */
   @Test
   void theSameSeedMakesTheSameHistory() {
     assertThat(history()).isEqualTo(history());

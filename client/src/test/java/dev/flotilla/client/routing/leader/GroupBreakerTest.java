@@ -36,7 +36,10 @@ final class GroupBreakerTest {
     assertThat(permitted(100)).isEqualTo(4);
   }
 
-  /** Simulator: requests to a group that had healed were refused until four lost probes expired. */
+  /**
+   * Found by the simulator: requests to a recovered group were rejected until four lost probes
+   * expired.
+   */
   @Test
   void probesThatHangDoNotKeepTheBreakerFromFindingTheGroupWell() {
     pass(GroupBreaker.OPEN_TIME);

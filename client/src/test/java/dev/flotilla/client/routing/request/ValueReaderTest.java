@@ -19,7 +19,7 @@ class ValueReaderTest {
 
   private long nowNanos;
 
-  /** Size of the stored value at each read; the last one stays. */
+  /** The size of the stored value at each read. The last size applies to all further reads. */
   private List<Integer> sizes = List.of(5);
 
   private final List<Integer> limits = new ArrayList<>();

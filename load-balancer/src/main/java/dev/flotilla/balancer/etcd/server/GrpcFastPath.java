@@ -194,6 +194,8 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
     }
     permit.setContext(parsed.trace());
     stream.setProperty(permitKey, permit);
+    // With needsLeader (etcd's require-leader option), the call fails instead of waiting for an
+    // election.
     request.execute(
         permit,
         parsed.deadline(),

@@ -35,7 +35,10 @@ final class JsonGateway {
 
   private JsonGateway() {}
 
-  /** Returns a route for each gateway path whose method the services implement. */
+  /**
+   * Returns a route for each gateway path whose method the services implement. All count as data
+   * routes, as opposed to queries about the cluster's status.
+   */
   static List<Route> routes(List<ServerServiceDefinition> services) {
     Map<String, ServerMethodDefinition<?, ?>> methods = new HashMap<>();
     services.stream()
@@ -96,7 +99,7 @@ final class JsonGateway {
     boolean longLived =
         AdmissionInterceptor.isLongLived(method)
             && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
-    // Admission control limits long-lived calls separately from ordinary operations.
+    // Admission control has a separate limit for long-lived calls, such as watches.
     if (longLived && !request.permit().countAs(RequestKind.WAITING)) {
       return CompletableFuture.completedFuture(
           JsonErrors.response(AdmissionInterceptor.TOO_MANY_REQUESTS));

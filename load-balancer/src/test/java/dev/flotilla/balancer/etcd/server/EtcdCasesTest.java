@@ -21,13 +21,13 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Repeats what clients asked a real etcd, and compares the answers.
+ * Replays requests recorded against a real etcd and compares the responses.
  *
- * <p>Each line of {@code cases.jsonl} is a step: method, path, request, status and response. A
- * request that is an object is sent as JSON, a string as it is. Some steps are more than a call:
- * {@code "as": NAME} leaves the call open under that name, and lists what it has said so far;
- * {@code READ} lists what it said since then, {@code CLOSE} hangs up, {@code WAIT} lets seconds
- * pass.
+ * <p>Each line of {@code cases.jsonl} is a step: method, path, request, status and response. An
+ * object request is sent as JSON, and a string request verbatim. A step with {@code "as": NAME}
+ * keeps the call open under that name and lists the messages received so far. {@code READ} lists
+ * the messages received since then, {@code CLOSE} closes the call, and {@code WAIT} advances the
+ * clock by a number of seconds.
  */
 @Tag("slow")
 final class EtcdCasesTest {
@@ -81,7 +81,7 @@ final class EtcdCasesTest {
       this.etcd = etcd;
     }
 
-    /** Returns the first difference; null = none. */
+    /** Runs a step and returns the first difference, or null if there is none. */
     String run(JsonNode step) {
       String method = step.get("method").stringValue();
       switch (method) {
@@ -110,7 +110,7 @@ final class EtcdCasesTest {
           text.append(part);
         }
         int expected = step.get("status").intValue();
-        // 412 is what Debian's build answers, all others 400.
+        // Debian's build of etcd returns 412 where all other builds return 400.
         return status != expected && !(status == 400 && expected == 412)
             ? "status " + status + " with " + text
             : placeholders.difference(step.get("response"), parse(text.toString()), "");
@@ -123,7 +123,7 @@ final class EtcdCasesTest {
       return RawCall.send(etcd.port(), method, path, placeholders.fill(body));
     }
 
-    /** A text, one JSON value, or a list of several on a line each. */
+    /** Parses a response as plain text, one JSON object, or a list of newline-delimited objects. */
     private static JsonNode parse(String text) {
       List<JsonNode> lines = new ArrayList<>();
       for (String line : text.lines().toList()) {
@@ -139,7 +139,10 @@ final class EtcdCasesTest {
       };
     }
 
-    /** How events are packed into messages is free, but one revision must not be split. */
+    /**
+     * Compares a stream with the recording. Events may be batched differently, but a revision must
+     * not be split across messages.
+     */
     private String compare(JsonNode step, RawCall call) {
       List<JsonNode> expected = units(step.get("response"));
       List<JsonNode> messages = new ArrayList<>();
@@ -164,7 +167,10 @@ final class EtcdCasesTest {
       return false;
     }
 
-    /** Events and messages without events, those of each watch together. */
+    /**
+     * Flattens messages into their events, grouped by watch. A message without events is kept
+     * whole.
+     */
     private static List<JsonNode> units(Iterable<JsonNode> messages) {
       Map<Long, List<JsonNode>> byWatch = new TreeMap<>();
       for (JsonNode message : messages) {
@@ -204,7 +210,7 @@ final class EtcdCasesTest {
       return event.at("/kv/mod_revision").stringValue();
     }
 
-    /** What open calls said that no step expects. */
+    /** Returns the messages on open calls that no step expected. */
     List<String> unread() {
       return calls.entrySet().stream()
           .filter(call -> call.getValue().hasMore())

@@ -32,7 +32,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** etcd's own clients, unchanged. Those that this machine lacks are skipped. */
+/** Tests the etcd port with unmodified etcd clients. Clients that are not installed are skipped. */
 @Timeout(60)
 @Tag("slow")
 final class EtcdClientsTest {
@@ -125,7 +125,7 @@ final class EtcdClientsTest {
           .isEqualTo("Role shop updated\n");
       assertThat(etcdctl(port, "user", "grant-role", "ann", "shop"))
           .isEqualTo("Role shop is granted to user ann\n");
-      // It tries before root has its role, logs that this failed, and adds the role.
+      // etcdctl first tries while root has no role, logs the failure, and then grants the role.
       assertThat(etcdctl(port, "auth", "enable")).endsWith("Authentication Enabled\n");
 
       assertThat(etcdctl(port, "put", "app/a", "1", "--user", "root:first")).isEqualTo("OK\n");
@@ -152,7 +152,7 @@ final class EtcdClientsTest {
 
   @Test
   void pythonEtcd3Works() throws Exception {
-    // Debian's Python has Debian's packages, whatever else is on the path.
+    // Use the system Python, which has Debian's packages, regardless of the PATH.
     String python = "/usr/bin/python3";
     assumeTrue(isThere(python, "-c", "import etcd3"), "package python3-etcd3 is missing");
     Path script = temp.resolve("client.py");

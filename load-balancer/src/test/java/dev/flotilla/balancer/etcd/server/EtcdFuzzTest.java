@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * JSON requests that are nearly valid, over a connection without a socket, to a keyspace with one
- * key and one lease. An input is a path and, in the next line, the body.
+ * Fuzzes the etcd JSON gateway over an in-memory connection, against a keyspace with one key and
+ * one lease. An input is a path, a newline and the request body.
  */
 @Tag("slow")
 final class EtcdFuzzTest {
@@ -76,7 +76,7 @@ final class EtcdFuzzTest {
         new SynchronizationContext((thread, error) -> {
           throw new AssertionError(error);
         });
-    // No timer fires: what waits does so until its caller hangs up.
+    // Timers never fire, so a blocked request waits until its client disconnects.
     RouterEnvironment still =
         new RouterEnvironment(() -> 0, (_, _) -> () -> {}, new SplittableRandom(1));
     try (keyspace;

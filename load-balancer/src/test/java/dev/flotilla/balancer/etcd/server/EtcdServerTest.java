@@ -31,7 +31,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** The port, with keys in memory, and watches and locks that do what the test says. */
+/** Tests the etcd port with an in-memory keyspace and stub watch and lock services. */
 final class EtcdServerTest {
   private final BlockingQueue<ServerCallStreamObserver<WatchResponse>> watches =
       new LinkedBlockingQueue<>();
@@ -72,7 +72,7 @@ final class EtcdServerTest {
       assertThatThrownBy(() -> auth.authenticate(request.setPassword("x".repeat(8_000)).build()))
           .hasMessageContaining("authentication is not enabled");
       assertThatThrownBy(() -> auth.authenticate(request.setPassword("x".repeat(20_000)).build()))
-          .hasMessageStartingWith("UNKNOWN"); // as gRPC ends each call that it cannot parse
+          .hasMessageStartingWith("UNKNOWN"); // gRPC's status for an unparsable request
       assertThatThrownBy(() -> auth.withCompression("gzip").authenticate(request.clear().build()))
           .hasMessageStartingWith("UNIMPLEMENTED");
     } finally {
@@ -127,7 +127,7 @@ final class EtcdServerTest {
     await("flotilla_balancer_waiting", 0);
   }
 
-  /** Its client may go on renewing the lease, and would get the lock without knowing it. */
+  /** Otherwise a client that keeps renewing its lease would acquire the lock without knowing it. */
   @Test
   void whoWaitsForALockHasLeftTheQueueWhenTheServicesAreClosed() {
     try (EtcdPort port = new EtcdPort();
@@ -222,18 +222,18 @@ final class EtcdServerTest {
 
         @Override
         public void onError(Throwable failure) {
-          // The cancel handler says it.
+          // The cancel handler reports this.
         }
 
         @Override
         public void onCompleted() {
-          // A watch goes on.
+          // A watch continues after the client half-closes.
         }
       };
     }
   }
 
-  /** Nobody gets a lock. */
+  /** A stub lock service that never grants a lock. */
   private final class Locks extends LockGrpc.LockImplBase {
     @Override
     public void lock(LockRequest request, StreamObserver<LockResponse> answer) {

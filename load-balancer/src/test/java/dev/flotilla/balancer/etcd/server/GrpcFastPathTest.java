@@ -21,9 +21,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** A call gets the same answer whether gRPC reads it or not. */
+/** Tests that a call gets the same response from the fast path as from the gRPC library. */
 final class GrpcFastPathTest {
-  /** Only gRPC sends this header. */
+  /** A header that the gRPC library sends and the fast path does not. */
   private static final String BY_GRPC = "grpc-encoding";
 
   private static final ByteString KEY = ByteString.copyFromUtf8("k");

@@ -14,16 +14,19 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What stands for values that differ from run to run, in requests and in expected answers.
+ * Placeholders for values that vary between runs, in requests and expected responses.
  *
  * <ul>
  *   <li>{@code <rev+N>}: the store's first revision plus N
- *   <li>{@code <lease:N>}: the Nth lease id that the server made up
+ *   <li>{@code <lease:N>}: the Nth lease id that the server generated
  *   <li>{@code <b64:TEXT<hex:N>>}: base64 of a key that ends in that id in hex
- *   <li>{@code <ttl:N>}: 1 to N. {@code <cluster>}, {@code <member>}, {@code <term>}, {@code
- *       <int>}: digits in quotes. {@code <number>}: without. {@code <any>}: anything
- *   <li>{@code <has:TEXT>}: text with TEXT in it. {@code <like:TEXT>}: some text, where etcd said
- *       TEXT. {@code <repeat:S:N>}: S, N times
+ *   <li>{@code <ttl:N>}: 1 to N
+ *   <li>{@code <cluster>}, {@code <member>}, {@code <term>}, {@code <int>}: a quoted integer
+ *   <li>{@code <number>}: an unquoted integer
+ *   <li>{@code <any>}: any value
+ *   <li>{@code <has:TEXT>}: a string that contains TEXT
+ *   <li>{@code <like:TEXT>}: any non-empty string; TEXT is what etcd returned
+ *   <li>{@code <repeat:S:N>}: S repeated N times
  * </ul>
  */
 final class Placeholders {
@@ -64,7 +67,10 @@ final class Placeholders {
     return Base64.getEncoder().encodeToString(text.getBytes(StandardCharsets.ISO_8859_1));
   }
 
-  /** The first difference; null = none. Learns lease ids that it sees for the first time. */
+  /**
+   * Returns the first difference, or null if there is none. Records lease ids when they first
+   * appear.
+   */
   @Nullable String difference(@Nullable JsonNode expected, @Nullable JsonNode actual, String at) {
     if (expected == null || actual == null) {
       return at

@@ -89,7 +89,7 @@ final class RawCall implements AutoCloseable {
     }
   }
 
-  /** Waits for something to read, or the end. */
+  /** Returns whether data arrives or the response ends within the timeout. */
   boolean awaitMore(int millis) {
     if (ended) {
       return true;
@@ -97,7 +97,7 @@ final class RawCall implements AutoCloseable {
     try {
       socket.setSoTimeout(millis);
       in.mark(1);
-      in.read(); // also at the end, which counts as something
+      in.read(); // EOF also counts
       in.reset();
       return true;
     } catch (SocketTimeoutException e) {

@@ -24,7 +24,7 @@ import java.util.Map;
 final class RawFrames implements AutoCloseable {
   private static final int TIMEOUT_MILLIS = 60_000;
 
-  /** What has come on one stream. */
+  /** The response received so far on one stream. */
   static final class Answer {
     final Map<String, String> headers = new HashMap<>();
     final ByteArrayOutputStream data = new ByteArrayOutputStream();

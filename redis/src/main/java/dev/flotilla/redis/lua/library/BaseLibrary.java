@@ -19,7 +19,8 @@ import dev.flotilla.redis.lua.vm.LuaValues;
 /**
  * Implements the global functions of Lua 5.1 that Redis makes available to scripts. Work is charged
  * to the script's {@link LuaBudget} in steps, each worth about one VM instruction, and new strings
- * are charged as memory. A function without results returns {@code NONE}.
+ * are charged as memory. A function without results returns {@code NONE}. Arguments are accessed by
+ * their position, from 1, optionally with a default value.
  */
 final class BaseLibrary {
   private BaseLibrary() {}

@@ -50,6 +50,7 @@ final class CoroutineLibrary {
 
   private static Object wrap(LuaArguments arguments) {
     LuaCoroutine coroutine = newCoroutine(arguments);
+    // The last argument makes the captured coroutine count as the script's live memory.
     return new LuaBuiltin(arguments.budget(), a -> resumeOrRaise(coroutine, a), coroutine);
   }
 

@@ -64,6 +64,7 @@ public final class FunctionRegistry {
     return found == null ? NIL : found.callback;
   }
 
+  /** Registers one function, and returns no Lua values ({@code NONE}). */
   static Object register(LuaArguments arguments) {
     FunctionRegistry registry = ScriptRun.of(arguments).registry;
     if (registry == null) {

@@ -102,6 +102,10 @@ final class JsonLibrary {
     return value;
   }
 
+  /**
+   * Parses an option as an index into "off", "on" and "null", of which only the first {@code
+   * choices} are allowed.
+   */
   private static int enumOption(LuaArguments arguments, int current, int choices) {
     if (arguments.get(1) instanceof Boolean flag) {
       return flag ? JsonSettings.ON : JsonSettings.OFF;

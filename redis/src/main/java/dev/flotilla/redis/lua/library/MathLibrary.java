@@ -102,7 +102,8 @@ final class MathLibrary {
    */
   private static Object random(LuaArguments arguments) {
     ScriptRun run = ScriptRun.of(arguments);
-    // The state is negative until it is first used or seeded.
+    // The state is negative until it is first used or seeded. The host, which is the script's
+    // interface to the database, supplies the default seed.
     long state = run.randomState < 0 ? run.host.randomSeed() : run.randomState;
     run.randomState = (state * 0x5deece66dL + 11) & ((1L << 48) - 1);
     double fraction = (double) ((run.randomState >>> 17) % Integer.MAX_VALUE) / Integer.MAX_VALUE;

@@ -59,6 +59,8 @@ public final class ScriptRun extends LuaMachine {
   private static final int COPIED_ARGUMENT_BYTES = 8 << 20;
 
   private static final LuaTable STRING_METATABLE;
+
+  /** The globals for each Redis version that Flotilla can report to clients. */
   private static final Map<RedisRelease, LuaTable> GLOBALS = new EnumMap<>(RedisRelease.class);
 
   /** The globals that are visible to a function library while it registers its functions. */
@@ -103,9 +105,13 @@ public final class ScriptRun extends LuaMachine {
     }
   }
 
+  /** The script's access to the database, which executes {@code redis.call}. */
   final ScriptHost host;
+
   final JsonSettings json = new JsonSettings();
   RespVersion protocol = RespVersion.RESP2;
+
+  /** The steps already charged for the Redis commands that the script has called. */
   private long commandSteps;
 
   /** The registry of the library that is currently registering its functions, or null. */
@@ -249,9 +255,9 @@ public final class ScriptRun extends LuaMachine {
 
   private void limitStepsIfDiscarded() {
     if (host.isDiscarded()) {
-      // A large script (one that exceeded the default memory limits, and is rerun with higher ones
-      // and its keys locked) must discover hundreds of thousands of keys in a few runs, so its cap
-      // is a script's full initial step limit.
+      // A script that exceeded the default memory limits is rerun as "large", with higher limits
+      // and its keys locked. It must discover hundreds of thousands of keys in a few runs, so its
+      // cap is a script's full initial step limit.
       budget()
           .capRemainingSteps(host.limits().isLarge() ? LuaBudget.BASE_STEPS : DISCARDED_RUN_STEPS);
     }

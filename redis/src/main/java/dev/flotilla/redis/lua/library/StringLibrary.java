@@ -17,7 +17,8 @@ import java.util.function.IntUnaryOperator;
 
 /**
  * Implements the Lua 5.1 library {@code string} for Redis scripts. Work is charged to the script's
- * {@link LuaBudget} in steps, each worth about one VM instruction.
+ * {@link LuaBudget} in steps, each worth about one VM instruction. A function returns several
+ * results as an array, and no result as {@code NONE}.
  */
 final class StringLibrary {
   private StringLibrary() {}
@@ -185,6 +186,7 @@ final class StringLibrary {
           next[0] = Math.max(matcher.end(), matcher.start() + 1);
           return matcher.captures(true);
         };
+    // The iterator retains the text and the pattern, so they count as the script's memory.
     return new LuaBuiltin(arguments.budget(), iterator, text, pattern);
   }
 

@@ -11,7 +11,8 @@ import dev.flotilla.redis.lua.vm.LuaValues;
 
 /**
  * Implements the Lua 5.1 library {@code table} for Redis scripts. Work is charged to the script's
- * {@link LuaBudget} in steps, each worth about one VM instruction.
+ * {@link LuaBudget} in steps, each worth about one VM instruction. A function returns {@code NONE}
+ * to yield no values, as opposed to one {@code nil}.
  */
 final class TableLibrary {
   private TableLibrary() {}

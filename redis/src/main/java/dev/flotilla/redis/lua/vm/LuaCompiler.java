@@ -46,8 +46,13 @@ public final class LuaCompiler {
 
   private final String source;
   private final String chunkName;
+
+  /** The chunk's name as error messages show it. */
   private final String name;
+
+  /** The name, string or number that each placeholder replaces, by placeholder number. */
   private final List<Object> values = new ArrayList<>();
+
   private final Map<String, Integer> strings = new HashMap<>();
   private final Map<Double, Integer> numbers = new HashMap<>();
   private final StringBuilder rewritten = new StringBuilder();

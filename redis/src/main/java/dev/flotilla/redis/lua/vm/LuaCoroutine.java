@@ -87,6 +87,9 @@ public final class LuaCoroutine extends LuaObject {
     return "thread";
   }
 
+  /**
+   * Reports this coroutine's size and references to a measurement of the script's reachable memory.
+   */
   @Override
   void measure(LiveMemory memory) {
     memory.add(SHALLOW_BYTES);

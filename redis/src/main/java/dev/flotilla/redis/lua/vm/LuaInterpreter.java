@@ -12,7 +12,8 @@ import org.luaj.vm2.Lua;
  * The bytecode dispatch loop of the Lua VM. Calls between Lua functions do not use the Java stack,
  * so coroutines need no threads. The short names follow Lua's conventions: {@code r} holds the
  * registers, {@code k} holds the constants, and {@code a}, {@code b} and {@code c} are an
- * instruction's operands.
+ * instruction's operands. The methods of {@link LuaOperators} also take the operand numbers, to
+ * name variables in error messages.
  */
 final class LuaInterpreter {
   /** A sentinel result which indicates that a call or a return has changed the top frame. */

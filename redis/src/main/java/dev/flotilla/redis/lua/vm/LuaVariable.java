@@ -5,7 +5,8 @@ import org.luaj.vm2.Lua;
 
 /**
  * The Lua variable that a value came from, recovered from the bytecode for use in error messages.
- * The search is charged to the script's CPU budget.
+ * The search is charged to the script's CPU budget. A function's captures describe its upvalues,
+ * and {@code a}, {@code b} and {@code c} are an instruction's operands.
  *
  * @param kind "local", "global", "field", "upvalue" or "method"
  */

@@ -41,6 +41,7 @@ final class Format1Log {
   /**
    * A log entry and the location of its payload.
    *
+   * @param kind the code of the entry's {@link EntryKind}
    * @param file the segment with the payload, or null if that segment was deleted
    */
   record StoredEntry(
@@ -160,6 +161,7 @@ final class Format1Log {
                       file,
                       payloadPosition,
                       record.remaining()));
+      // This record's index field holds the vote.
       case HARD_STATE -> group(id).hardState = new HardState(term, Math.toIntExact(index));
       case CREATE -> groups.put(id, new Group(readBase(record)));
       case COMPACT -> group(id).compactTo(readBase(record));

@@ -55,6 +55,10 @@ final class SimulatedDirectory implements SimulatedNode {
     pending.clear();
   }
 
+  /**
+   * Simulates a power loss. With {@code tearWholeSectors}, a partly written sector also loses its
+   * previously synced bytes.
+   */
   @Override
   public void crash(RandomGenerator random, boolean tearWholeSectors) {
     double survivalProbability = random.nextDouble();

@@ -8,7 +8,8 @@ import java.util.function.LongFunction;
 import java.util.random.RandomGenerator;
 
 /**
- * A simulated file: the page cache that readers see, the durable bytes, and the dirty set.
+ * A simulated file: the page cache that readers see, the durable bytes, and the dirty set. A {@link
+ * SimulatedNode} is a file or a directory, not a cluster node.
  *
  * <p>Cached and durable bytes are arrays of sectors, shared copy-on-write. Durable sectors are
  * immutable, so a sync, copy or eviction only moves references.

@@ -71,7 +71,10 @@ public final class MvccModel {
   private int expiryBatchKeys = 1_000;
 
   private long minLeaseSeconds = 2;
+
+  /** The number of revisions that automatic compaction keeps, or 0 if it is disabled. */
   private long keepRevisions;
+
   private long compactedRevision;
   private long clock;
   private long term;
@@ -371,6 +374,10 @@ public final class MvccModel {
     return state.values().stream().filter(kv -> isWithin(kv.getKey(), key, end)).toList();
   }
 
+  /**
+   * Tests a key against an etcd range. An empty end selects one key, and {@code ALL} (a zero byte)
+   * is unbounded.
+   */
   private static boolean isWithin(ByteString key, ByteString from, ByteString end) {
     if (end.isEmpty()) {
       return key.equals(from);
