@@ -3,6 +3,7 @@ package dev.flotilla.launcher.shell;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.TlsOptions;
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
 import java.io.InputStream;
 import java.util.ArrayList;
@@ -249,6 +250,7 @@ final class ShellSession {
     } finally {
       // Clear the message that the command wanted printed on Ctrl-C.
       output.setInterruptNotice("");
+      StopSignals.uninstall();
       release(root.getCommandSpec());
     }
   }

@@ -4,10 +4,13 @@ import dev.flotilla.launcher.exit.ExitCode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import sun.misc.Signal;
+import sun.misc.SignalHandler;
 
 /**
  * Collects requests to stop the process: Ctrl-C, SIGTERM, a closed terminal, or the exit of the
@@ -18,6 +21,8 @@ import sun.misc.Signal;
  * code nor reports the second Ctrl-C.
  */
 public final class StopSignals {
+  private static final Map<Signal, SignalHandler> REPLACED_HANDLERS = new HashMap<>();
+
   private final CompletableFuture<String> reason = new CompletableFuture<>();
   private final AtomicInteger interrupts = new AtomicInteger();
   private volatile int exitCode = ExitCode.INTERRUPTED;
@@ -25,15 +30,28 @@ public final class StopSignals {
 
   public static StopSignals install() {
     StopSignals signals = new StopSignals();
-    Signal.handle(new Signal("TERM"), signal -> signals.stop(signal, "SIGTERM"));
+    handle("TERM", signal -> signals.stop(signal, "SIGTERM"));
     // The terminal sends Ctrl-C to the whole process group, but the supervisor decides when each
     // child stops. The start script therefore ignores SIGINT for supervised children, and the JVM
     // then refuses a handler.
     if (System.getenv("FLOTILLA_SUPERVISED") == null) {
-      Signal.handle(new Signal("INT"), signal -> signals.interrupt());
-      Signal.handle(new Signal("HUP"), signal -> signals.stop(signal, "the terminal was closed"));
+      handle("INT", signal -> signals.interrupt());
+      handle("HUP", signal -> signals.stop(signal, "the terminal was closed"));
     }
     return signals;
+  }
+
+  private static synchronized void handle(String name, SignalHandler handler) {
+    Signal signal = new Signal(name);
+    REPLACED_HANDLERS.putIfAbsent(signal, Signal.handle(signal, handler));
+  }
+
+  /**
+   * Restores the handlers that {@link #install} replaced, for a process that outlives a command.
+   */
+  public static synchronized void uninstall() {
+    REPLACED_HANDLERS.forEach(Signal::handle);
+    REPLACED_HANDLERS.clear();
   }
 
   /**
