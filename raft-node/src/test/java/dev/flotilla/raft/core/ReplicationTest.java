@@ -11,6 +11,7 @@ import dev.flotilla.raft.core.Message.AppendEntries;
 import dev.flotilla.raft.core.Message.AppendEntriesReply;
 import dev.flotilla.raft.core.Message.Heartbeat;
 import dev.flotilla.raft.core.Message.HeartbeatReply;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.LongStream;
@@ -150,10 +151,15 @@ class ReplicationTest {
     assertThat(more.getFirst().entries()).as("the backlog in one").hasSize(2);
 
     TestReplica bytes = TestReplica.settledLeaderOfThree();
-    for (int i = 0; i < 4; i++) {
+    List<AppendEntries> appends = new ArrayList<>();
+    for (int index = 2; index <= 5; index++) {
       bytes.propose(1_500);
+      appends.addAll(only(sent(bytes.take()), AppendEntries.class));
+      bytes.sync();
+      bytes.acknowledge(3, index);
     }
-    assertThat(only(sent(bytes.take()), AppendEntries.class).stream().filter(m -> m.to() == 2))
+    assertThat(appends.stream().filter(m -> m.to() == 3)).hasSize(4);
+    assertThat(appends.stream().filter(m -> m.to() == 2))
         .as("two appends fill the 3,000 bytes")
         .hasSize(2);
     bytes.step(new Input.PeerUnreachable(3));
