@@ -101,7 +101,7 @@ public final class BeyondBenchmark extends Benchmark {
   @Override
   protected Map<String, ServerStarter> comparedSystems() {
     return parts.contains(Part.COMPARE)
-        ? Map.of("Kvrocks", new RedisServers.Kvrocks(kvrocksProgram()))
+        ? Map.of("kvrocks", new RedisServers.Kvrocks(kvrocksProgram()))
         : Map.of();
   }
 

@@ -26,6 +26,10 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
       return new SummaryRow(title, part, experiment, "", Subject.ETCD);
     }
 
+    static SummaryRow versusKvrocks(String title, Experiment experiment) {
+      return new SummaryRow(title, ReleasePart.BEYOND, experiment, "", Subject.KVROCKS);
+    }
+
     static SummaryRow versusValkey(String title, RedisRow row) {
       return new SummaryRow(title, ReleasePart.REDIS, row.experiment, row.title, Subject.VALKEY);
     }
@@ -41,6 +45,8 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
           SummaryRow.versusValkey("Redis, GET that may be 100 ms old", RedisRow.GET_STALE),
           SummaryRow.versusValkey("Redis, a queue on a stream", RedisRow.STREAM),
           SummaryRow.versusValkey("Redis, BullMQ jobs", RedisRow.JOBS),
+          SummaryRow.versusKvrocks("Redis, GET of data beyond memory", Experiment.SIZE_READS),
+          SummaryRow.versusKvrocks("Redis, SET of data beyond memory", Experiment.SIZE_WRITES),
           SummaryRow.versusEtcd("etcd clients, put", ReleasePart.CLIENTS, Experiment.GRPC_PUTS),
           SummaryRow.versusEtcd("etcd clients, range", ReleasePart.CLIENTS, Experiment.GRPC_RANGES),
           SummaryRow.versusEtcd(
@@ -104,8 +110,10 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         joinDistinct(conditions -> "commit `" + conditions.commit() + "`"),
         joinDistinct(conditions -> conditions.machine().replaceAll(" \\(.*", "")));
     text.table(2, "operations per second", "compared with", "Flotilla", "other system", "ratio");
-    SUMMARY_ROWS.forEach(summary -> row(text, summary));
-    scaling(text);
+    SUMMARY_ROWS.stream()
+        .filter(summary -> runs.containsKey(summary.part))
+        .forEach(summary -> row(text, summary));
+
     failover(text, run(ReleasePart.CLIENTS));
     return text.toString();
   }
@@ -136,22 +144,6 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
         rate(ours),
         rate(theirs),
         ratio(ours, theirs));
-  }
-
-  private void scaling(MarkdownText text) {
-    if (!scalingSamples(1).isEmpty()) {
-      text.paragraph(
-          "With the same CPU limit on every node, three groups write %s times as fast as one, and six %s times.",
-          ratio(scalingSamples(3), scalingSamples(1)), ratio(scalingSamples(6), scalingSamples(1)));
-    }
-  }
-
-  private List<Sample> scalingSamples(int groups) {
-    return samples(
-        ReleasePart.SCALE,
-        Experiment.SCALING,
-        Subject.FLOTILLA,
-        GrowthTrial.scalingVariant(groups));
   }
 
   private static String rate(List<Sample> samples) {

@@ -18,6 +18,10 @@ public enum ReleasePart {
       "transactions --only writes,transfers --rivals etcd --warmup 80 --rounds 5 --seconds 3",
       "transactions"),
   /** Measures how write throughput grows with the number of groups. */
+  /** Measures random reads and writes of ten times more data than a node has memory. */
+  BEYOND(
+      "Data beyond memory", "beyond --only compare --warmup 60 --rounds 3 --seconds 12", "beyond"),
+  /** Needs a machine with many cores. With few, the JIT compilers use up the nodes' CPU limits. */
   SCALE(
       "Groups on dedicated nodes",
       "growth --only scale --warmup 120 --rounds 3 --seconds 5",
@@ -47,7 +51,7 @@ public enum ReleasePart {
    * README quotes its results.
    */
   public boolean isDefault() {
-    return this != GROWTH;
+    return this != SCALE && this != GROWTH;
   }
 
   /** Returns the arguments to pass to {@code bench/run}. */

@@ -186,9 +186,11 @@ public final class SampleTables {
     boolean hasUsage = Spread.of(samples, Sample::cpuMicros).highest() > 0;
     return List.of(
         format("%d × %.0f s", samples.size(), Spread.of(samples, Sample::seconds).median()),
-        Spread.of(samples, Sample::perSecond).text(),
+        samples.size() == 1
+            ? formatNumber(samples.getFirst().perSecond()) + " (one run)"
+            : Spread.of(samples, Sample::perSecond).text(),
         median(samples, Sample::p50Millis),
-        p99.highest() > 0 ? p99.text() : "–",
+        p99.highest() > 0 && samples.size() > 1 ? p99.text() : median(samples, Sample::p99Millis),
         median(samples, Sample::cpuMicros),
         hasUsage ? format("%,.0f", Spread.of(samples, Sample::writtenBytes).median()) : "–",
         format("%.0f %%", 100 * Spread.of(samples, Sample::idleCores).median()),

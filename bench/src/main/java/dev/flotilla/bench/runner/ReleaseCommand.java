@@ -22,7 +22,7 @@ import picocli.CommandLine.Spec;
     name = "release",
     sortOptions = false,
     description = {
-      "Runs the benchmarks of the README one after the other, and writes its table and docs/internals/benchmarks.md. It takes about half an hour.",
+      "Runs the benchmarks of the README one after the other, and writes its table and docs/internals/benchmarks.md. It takes about 45 minutes, and needs root.",
       "A part that fails keeps its previous results, and the exit code is then 1."
     })
 final class ReleaseCommand implements Callable<Integer> {
@@ -39,7 +39,7 @@ final class ReleaseCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "PART",
       description =
-          "Reruns these parts, and keeps the results of the others: ${COMPLETION-CANDIDATES}. The last does not run by default.")
+          "Reruns these parts, and keeps the results of the others: ${COMPLETION-CANDIDATES}. The last two do not run by default.")
   private List<ReleasePart> only = List.of();
 
   @Option(names = "--render", description = "Only writes the pages from the stored results.")

@@ -100,7 +100,7 @@ final class ResultFilesTest {
 
     assertThat(files.page())
         .content()
-        .contains("| Flotilla | 200 (200–200) |", "| etcd | 100 (100–100) |")
+        .contains("| Flotilla | 200 (one run) |", "| etcd | 100 (one run) |")
         .doesNotContain("missed");
   }
 

@@ -43,7 +43,7 @@ final class SampleTablesTest {
 
   @Test
   void aDetailThatIsZeroIsAResult() {
-    assertThat(brief(turn(0, "one", 100, 0, 0))).contains("(2.00–2.00) | 0 |");
+    assertThat(brief(turn(0, "one", 100, 0, 0))).contains("| 2.00 | 0 |");
   }
 
   private static String brief(Sample turn) {
@@ -55,7 +55,7 @@ final class SampleTablesTest {
   @Test
   void usageThatWasNotMeasuredHasNoFigures() {
     assertThat(SampleTables.section(run("abc", turn(1, "one", 100, 0, 0))))
-        .contains("| 2.00 (2.00–2.00) | – | – | 0 % |");
+        .contains("| 2.00 | – | – | 0 % |");
   }
 
   @Test
