@@ -180,8 +180,9 @@ final class ClientRuntime implements AutoCloseable {
 
   /** Starts requests together, so that their writes can be batched into shared Raft commands. */
   List<CompletableFuture<KvAnswer>> executeAll(List<KvRequest> requests, CallOptions options) {
-    // An identity is a caller-supplied client id and sequence number for deduplication. The numbers
-    // follow the positions in the list, so such writes start one by one, in order with the reads.
+    // An identity is a client id and sequence number that the application supplies to deduplicate
+    // its retries. Request i then uses that number plus i, so the writes are not batched, and the
+    // loop below starts them one by one.
     List<KvRequest> writes =
         options.identity() == null
             ? requests.stream().filter(KvRequest::isWrite).toList()

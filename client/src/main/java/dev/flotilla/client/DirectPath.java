@@ -196,7 +196,8 @@ final class DirectPath implements ClusterPath {
   @Override
   public void close() {
     watches.close();
-    // A program that exits after its transaction should not leave locks behind.
+    // Transactions release their locks in the background. Wait for that, so that a program that
+    // exits after a transaction leaves no keys locked.
     router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join();
     layoutFollower.ifPresent(MetaFollower::close);
     deletions.close();

@@ -35,8 +35,8 @@ public sealed class Lock implements AutoCloseable permits Leadership {
 
   /**
    * Returns whether this process still holds the lock. Uses the local clock, and becomes false
-   * before the lock expires. If an operator deletes the key or revokes the lease, this is detected
-   * a few seconds later.
+   * before the lock expires. If an operator deletes the lock's key or revokes the lease, this is
+   * detected a few seconds later.
    *
    * {@snippet :
    * boolean mine = client.keyspace().lock("jobs/nightly").isHeld();

@@ -84,7 +84,7 @@ final class PendingChanges implements KeyWatch.Listener {
   }
 
   /**
-   * Returns whether the watch should keep running: no changes were lost, and the caller still
+   * Returns whether the watch should keep running: no changes were lost, and the application still
    * polls.
    */
   @Override
@@ -116,7 +116,8 @@ final class PendingChanges implements KeyWatch.Listener {
 
   @Override
   public void onResumedAfterLoss(WatchPosition after) {
-    // The loss has already been recorded, and the caller keeps its old position.
+    // onChangesLost has already recorded the loss, and the application keeps the position from
+    // before it.
   }
 
   @Override

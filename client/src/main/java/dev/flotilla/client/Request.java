@@ -268,7 +268,8 @@ public abstract sealed class Request<T>
 
     private Get(byte[] key, Consistency consistency) {
       super(
-          // The size limits only the first read. A larger value is fetched by a second one.
+          // The client first asks for a value of at most this size, and repeats the read if the
+          // value turns out to be larger.
           KvRequest.Read.ofValue(key, KvRequest.SMALL_RESPONSE_BYTES, consistency),
           KeyResults::toValue);
       this.key = key;
@@ -320,9 +321,9 @@ public abstract sealed class Request<T>
     }
 
     /**
-     * Sets an absolute expiry time, on the clock of the key's group, instead of a {@link #ttl}.
-     * Intended for imports. The feature level (the cluster-wide version that enables new formats)
-     * must be 5 or higher.
+     * Sets an absolute expiry time instead of a {@link #ttl}. The servers' clocks apply, not this
+     * client's. Intended for imports. The feature level (the cluster-wide version that enables new
+     * formats) must be 5 or higher.
      *
      * {@snippet :
      * var end = java.time.Instant.parse("2100-01-01T00:00:00Z");

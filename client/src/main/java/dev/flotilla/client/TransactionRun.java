@@ -86,7 +86,7 @@ final class TransactionRun {
       if (wanted.size() == 1) {
         BufferedKey only = wanted.getFirst();
         byte[] key = only.key.toByteArray();
-        // The size limits only the first read. The sender fetches a larger value with a second one.
+        // A value above SMALL_RESPONSE_BYTES is returned too, but costs a second request.
         only.recordRead(
             KeyResults.toValue(
                 send(
@@ -141,7 +141,10 @@ final class TransactionRun {
     }
   }
 
-  /** Rejects all later reads and writes, so that the caller has exclusive access to the state. */
+  /**
+   * Rejects all later reads and writes, so that {@link #keys} and {@link #finish} can run without
+   * the lock.
+   */
   void end() {
     lock.lock();
     ended = true;

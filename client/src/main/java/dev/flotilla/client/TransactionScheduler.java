@@ -24,8 +24,8 @@ final class TransactionScheduler {
   private final long arrivalOrder = ARRIVALS.incrementAndGet();
 
   /**
-   * The keys that have caused conflicts. A key that the transaction only reads is acquired only
-   * after such a conflict, so that readers do not queue up.
+   * The keys that have caused conflicts. A retry takes exclusive access to a key that it only reads
+   * just if the key is among these, so that readers do not wait for each other.
    */
   private final Set<ByteString> changedKeys = new LinkedHashSet<>();
 

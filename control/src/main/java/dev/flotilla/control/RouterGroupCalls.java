@@ -28,7 +28,7 @@ public final class RouterGroupCalls implements GroupCalls {
 
   @Override
   public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
-    // The last argument of the query allows a large response.
+    // True declares that the response may be large.
     return send(new RawRequest.Query(group, query, Consistency.LINEARIZABLE, true), timeoutNanos);
   }
 

@@ -85,8 +85,9 @@ final class ChangeHistory {
   }
 
   /**
-   * Drops the changes after {@code appliedIndex}, following a load or rollback. Clears the history
-   * if the state skipped entries.
+   * Drops the changes after {@code appliedIndex}, when the state machine has reloaded its stored
+   * state at that index. Clears the history if the index has jumped ahead, as after installing a
+   * snapshot.
    */
   void reset(long appliedIndex) {
     changes.truncateFrom(appliedIndex + 1);
@@ -150,8 +151,9 @@ final class ChangeHistory {
   }
 
   /**
-   * Records a change revision that no value event reports, because only the key's expiry changed,
-   * or because an import gave the value the revision that it had in the exported data.
+   * Records a change revision that differs from the revision of the key's value, as a note. The two
+   * differ if only the expiry changed, or if an import wrote the value with the revision that it
+   * had in the exported data.
    */
   void raiseChangeRevision(byte[] recordKey, long changeRevision) {
     if (pendingFlags == HAS_NOTE) {
@@ -241,8 +243,9 @@ final class ChangeHistory {
     int offset = 0;
     for (long at = changes.find(query.getRevision()); at < changes.end(); at = changes.next(at)) {
       if (hasFlag(at, NOTE) && !query.getWithNotes()) {
-        // A skipped note does not advance the offset, so that offsets match those on replicas of
-        // older releases.
+        // The offset is a change's position within its log entry, at which a watcher can resume.
+        // Unrequested notes do not count, so that offsets match on replicas of older releases,
+        // which record no notes.
         continue;
       }
       offset = changes.index(at) == entry ? offset + 1 : 0;

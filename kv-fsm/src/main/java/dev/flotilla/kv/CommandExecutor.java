@@ -163,10 +163,10 @@ final class CommandExecutor {
               ? invalid("clients may not raise limits")
               : raiseValueLimit(command.getRaiseValueLimit());
       case TICK -> {
-        // A tick is a no-op whose entry's timestamp advances the group's replicated clock. Its
-        // options make ticks rather than clients' entries remove most expired keys from then on,
-        // request a compaction, or report writes that a balancer refused because of a storage
-        // quota.
+        // A tick changes no key, but its entry's timestamp advances the clock by which keys expire.
+        // It has three options. Background expiry moves most removal of expired keys from clients'
+        // entries to ticks. Reclaiming space compacts the storage engine. The refused list adds the
+        // writes that a balancer rejected to the statistics of their storage quotas.
         if (command.getTick().getBackgroundExpiry() && !fromClient) {
           state.enableBackgroundExpiry();
         }
@@ -190,10 +190,11 @@ final class CommandExecutor {
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
     long keys = (long) before - records.intents().count();
-    // A large transaction's Resolves are throttled so that watchers keep up. They come from its
-    // coordinator, which alone sets maxRecords, or from a background task that finishes abandoned
-    // transactions. While a coordinator sends steps big enough to delay other clients, that task
-    // must wait, because only the coordinator pauses between steps.
+    // A large transaction needs many Resolves, and the leader throttles them so that watchers keep
+    // up with the resulting events. They come from the coordinator, which alone sets maxRecords, or
+    // from a background task that finishes abandoned transactions. Only the coordinator pauses
+    // between big Resolves to let other clients run, so the throttle holds the task back while the
+    // coordinator is sending them.
     if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
       state.resolveThrottle().recordCoordinatorStep(state.clockMillis());
     }
@@ -227,8 +228,8 @@ final class CommandExecutor {
   }
 
   /**
-   * Executes a batch of writes. The batch is deduplicated as a whole, so a retry does not run the
-   * writes that were skipped the first time.
+   * Executes a batch of writes, and skips those that fail {@link #check} or are not allowed in a
+   * batch. The batch is deduplicated as a whole, so a retry does not run the skipped writes either.
    */
   private CommandResult batch(Command command, Batch batch) {
     int slot = batch.getSessionSlot();

@@ -36,7 +36,8 @@ final class FullDisk {
   /**
    * Returns whether the command writes data but helps to free space. One case is an expiry change,
    * which rewrites the key's record. The other is a put that removes elements from a Redis
-   * collection, which only the sender can know and flags with {@code makes_room}.
+   * collection, which a group cannot tell from other puts, so the balancer flags it with {@code
+   * makes_room}.
    */
   static boolean leadsToSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);

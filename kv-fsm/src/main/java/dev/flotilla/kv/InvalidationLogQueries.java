@@ -110,8 +110,9 @@ final class InvalidationLogQueries {
   }
 
   /**
-   * Reads a key's record. Expiry is judged only by the log entries' timestamps, because a majority
-   * has seen that time.
+   * Reads a key's record. Expiry is judged by the applied log entries' timestamps and not by the
+   * local clock. No later leader's time can be earlier, so a key reported as expired never
+   * reappears.
    */
   private JournalRecord read(ByteString key) {
     int slot = Slots.of(key);
@@ -119,7 +120,8 @@ final class InvalidationLogQueries {
       return UNAVAILABLE;
     }
     KeyLock lock = state.locks().findLock(slot, key);
-    // The empty SlotLock means that this read has not already waited for a transaction's lock.
+    // A retried read may name the lock that first blocked it, so as to ignore newer locks. This
+    // read names none.
     if (lock != null && lock.blocksRead(SlotLock.getDefaultInstance(), state.clockMillis())) {
       return UNAVAILABLE;
     }

@@ -176,10 +176,11 @@ final class KeyListing {
   }
 
   /**
-   * Describes the lock that blocks a listing. The client's retry ignores locks whose number (the
-   * slot's revision at prepare) is higher than the one reported. Other keys of the slot may already
-   * have newer locks whose transactions have committed, so the slot's current revision is reported
-   * instead of this lock's number.
+   * Describes the lock that blocks a listing. A lock's number is its slot's revision when it was
+   * taken. The client sends the reported number with its retry, which ignores higher-numbered locks
+   * as having been taken after the listing began. Other keys of the slot may already have newer
+   * locks whose transactions have committed, so the slot's current revision is reported instead of
+   * this lock's number.
    */
   static LockedKey.Builder describeBlockingLock(KvState state, KeyLock lock) {
     LockedKey.Builder lockedKey = lock.toProto().toBuilder();
@@ -304,8 +305,8 @@ final class KeyListing {
       return false;
     }
     lastType = record.type();
-    // Only the summary of a lazy record has been read, but a collection's size requires its value
-    // too.
+    // A lazy record was built from its summary, and loads its value on demand. Reporting a
+    // collection's size causes that load.
     readBytes += record.isCollection() && record.lazyRecord() != null ? record.valueBytes() : 0;
     result.addKeys(describe(name, record, withValue));
     return true;

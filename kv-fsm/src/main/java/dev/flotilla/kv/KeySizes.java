@@ -74,7 +74,8 @@ final class KeySizes {
     // previous one.
     engine.scanSeries(this::readSlots);
     prefixSums.forEach((name, sum) -> sums.addFolders(sum.setName(name)));
-    // The count of client requests lets the caller estimate the group's load.
+    // From the count of client requests, the balancer estimates the group's load and throttles the
+    // scan.
     return result.setSizes(sums.addAllLargest(largest).setRequests(state.requestCount())).build();
   }
 

@@ -22,9 +22,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evaluates single-key operations against a group's state, checks the storage quotas of key
- * prefixes, and stores the resulting writes. Each write is also added to the watch history,
- * together with its note (opaque bytes that a client attaches for watchers), if any. Transactions
- * use the same state through {@link TxnGroup}.
+ * prefixes, and stores the resulting writes. Each write is also added to the watch history (the
+ * recent changes that watchers read), together with its note (opaque bytes that a client attaches
+ * for watchers), if any. Transactions use the same state through {@link TxnGroup}.
  */
 final class KeyValues implements TxnGroup {
   private final KvState state;
@@ -94,8 +94,8 @@ final class KeyValues implements TxnGroup {
       state.watchHistory().expire(key, stored);
     }
     records.replaceKey(key, stored, record);
-    // A write that only changes the expiry has no event. The history still records the change
-    // revision, which covers changes of both value and expiry.
+    // A write that only changes the expiry has no put or delete event. The history records just the
+    // key's new change revision: the revision of the last change to its value or expiry.
     if (!write.notifiesWatchers()) {
       if (record != null) {
         state.watchHistory().raiseChangeRevision(key, record.changeRevision());

@@ -34,10 +34,10 @@ public final class KvBulkLoad implements AutoCloseable {
   private final ExternalSorter records;
 
   /**
-   * The number of ids that each slot has assigned. All parts of one key are stored under one such
-   * id, which takes the place of the revision in a {@link PartsId}. These ids count from 1. They
-   * cannot collide with those that the running group assigns later, because its revisions start at
-   * the Unix time in microseconds.
+   * The last id that each slot has assigned to the parts of a key, counted from 1. A running group
+   * uses its current revision as such an id, which {@link PartsId} therefore calls {@code
+   * revision}. The two kinds of id cannot collide, because the group's revisions start at the Unix
+   * time in microseconds.
    */
   private final int[] partIds = new int[Slots.COUNT];
 
@@ -87,7 +87,8 @@ public final class KvBulkLoad implements AutoCloseable {
       KvEngine engine,
       Consumer<ByteString> duplicates,
       LongConsumer progress) {
-    // The 0 reserves no memory for the change history that watches read.
+    // The 0 is the size of the buffer of recent changes for watchers, which a bulk load does not
+    // need.
     KvState state = new KvState(engine, 0);
     BulkWriter writer = new BulkWriter(engine);
     try (ExternalSorter index = sorters.apply("index")) {

@@ -80,8 +80,8 @@ public final class KvCopy {
   }
 
   /**
-   * Returns whether no move has left unfinished work in this state, including expiries that were
-   * postponed during the move.
+   * Returns whether no move has left unfinished work in this state. Keys are not expired while
+   * their slot moves, so that work includes rescheduling their expiry.
    */
   boolean hasNoUnfinishedMove() {
     return state.slotMigrations().outgoing().slots().isEmpty()
@@ -239,7 +239,7 @@ public final class KvCopy {
    * copies made by {@link #copySlotsTo}.
    */
   void scanDecisions(int slot, KvEngine.Visitor visitor) {
-    // The slot's fence record, which rejects aborted transactions, sorts right after its decisions.
+    // The fence key is used only as the upper bound: it sorts right after the slot's decisions.
     engine.scan(KeyCodec.firstDecision(slot), KeyCodec.fence(slot), visitor);
   }
 

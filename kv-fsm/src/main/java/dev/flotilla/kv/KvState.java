@@ -178,8 +178,8 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   /**
-   * Creates the store through which records are read and changed. The component that changes this
-   * state creates one store and keeps it.
+   * Creates the store through which records are read and changed. Call this method once, and keep
+   * the store.
    */
   RecordStore openRecords(ExpiryIndex expiry) {
     // Due keys have expired but are still stored.
@@ -225,8 +225,9 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   /**
-   * Clears and stops the invalidation log until its next read, because another group may change the
-   * keys of a slot while this group does not serve it.
+   * Clears the invalidation log, and stops recording until a balancer next reads it. The log would
+   * be incomplete, because another group may change the keys of a slot while this group does not
+   * serve it.
    */
   @Override
   protected void servedSlotsChanged() {
@@ -302,7 +303,7 @@ final class KvState extends MovableState implements QuotaGroup {
     return watchHistory.index();
   }
 
-  /** Counts a client request, so that a move can detect whether it competes with clients. */
+  /** Counts a client request. Moves poll the count, and slow down while the group is busy. */
   void countRequest() {
     requests++;
   }

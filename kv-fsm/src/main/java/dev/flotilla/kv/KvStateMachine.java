@@ -45,8 +45,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   /**
    * The command that advances the replicated clock (the latest timestamp in the applied log), so
-   * that keys expire without writes. The array is shared, because the node detects an unchanged
-   * result of {@link #wake} by comparing the commands by reference.
+   * that keys expire without writes. The node polls {@link #wake} for the next command to propose,
+   * and detects a change by comparing references, so the array is shared.
    */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
@@ -54,8 +54,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
       encode(Tick.newBuilder().setBackgroundExpiry(true));
 
   /**
-   * Background expiry, in which ticks rather than clients' log entries remove most expired records,
-   * is enabled this long before a group's first record expires.
+   * How long before a group's first record expires the group enables background expiry. Ticks then
+   * remove most expired records, which is otherwise done while applying clients' log entries.
    */
   private static final long ENABLE_AHEAD_MILLIS = 1_000;
 
@@ -151,7 +151,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
-    // A large record has a summary (a copy of its metadata), so its value need not be prefetched.
+    // Skip the large records whose metadata is also stored separately, as a summary that can be
+    // read without the value.
     return state().summaries().withoutSummary(LikelyReads.of(entries));
   }
 
@@ -159,7 +160,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   protected void beginEntry(CommittedEntry entry) {
     state().watchHistory().begin(entry.index());
     state().deferredExpiry().reinsert(expiry());
-    // Reset this entry's budget for deleting the parts (sub-records) of removed collections.
+    // A removed collection's parts (sub-records) are deleted gradually, a limited number per log
+    // entry. Start this entry's count.
     records.parts().beginSweep();
   }
 
@@ -331,8 +333,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   /**
-   * Returns a tick. The index makes consecutive ticks differ, so that each is proposed without
-   * delay.
+   * Returns a tick. The index makes consecutive ticks differ, because the leader pauses before it
+   * proposes an identical command again.
    */
   private static byte[] tick(long afterIndex) {
     return afterIndex == 0 ? TICK : encode(Tick.newBuilder().setAfterIndex(afterIndex));

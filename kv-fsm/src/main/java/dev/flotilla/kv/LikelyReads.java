@@ -28,8 +28,8 @@ final class LikelyReads {
   /**
    * Returns the record keys to prefetch for the log entries. Nested commands, such as a
    * transaction's operations, are included. Batches (lists of independent writes) are skipped,
-   * because they are prefetched later, without the keys that {@link NewKeys} finds not to exist
-   * yet.
+   * because each is prefetched when it executes, by the overload that omits the keys known to be
+   * absent ({@code newKeys}).
    */
   static List<byte[]> of(List<CommittedEntry> entries) {
     List<byte[]> keys = new ArrayList<>();

@@ -64,8 +64,8 @@ final class OperationChecks {
 
   /**
    * Returns whether the condition is {@code absent = false} or {@code present = false}, which
-   * protobuf allows but which has no meaning. A key's change revision, unlike its revision, also
-   * advances when only the expiry changes.
+   * protobuf allows but which has no meaning. The other conditions compare a number: the revision
+   * of the key's last write, or that of the last change to its value or expiry.
    */
   private static boolean isSetToFalse(Condition condition) {
     return switch (condition.getTestCase()) {

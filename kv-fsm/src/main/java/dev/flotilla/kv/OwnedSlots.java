@@ -92,8 +92,9 @@ final class OwnedSlots {
   }
 
   /**
-   * Returns the table with the slots of an incoming move added. The higher epoch is kept, because
-   * the group's outgoing move may have had a newer one.
+   * Returns the table with the slots of an incoming move added. Each move creates a new epoch. The
+   * higher epoch is kept, because a concurrent move out of this group may already have set a newer
+   * one.
    */
   OwnedSlots with(BitSet slots, long moveEpoch) {
     BitSet more = (BitSet) owned.clone();

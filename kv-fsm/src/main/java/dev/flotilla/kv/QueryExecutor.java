@@ -120,7 +120,7 @@ final class QueryExecutor {
 
   /** Lists a page of keys: slot by slot if the query names slots, and otherwise in key order. */
   private QueryResult list(Query query, long nowMillis) {
-    // The count lets a slot migration detect whether it competes with clients.
+    // Slot migrations slow down when this count of client requests grows quickly.
     state.countRequest();
     if (query.getList().hasSlots()) {
       return new SlotListing(engine, state, records, query, nowMillis).run();
@@ -132,7 +132,8 @@ final class QueryExecutor {
 
   private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, long nowMillis) {
     var result = state.watchHistory().read(query);
-    // Remember which watchers receive deletes, so that a mass deletion can slow down for them.
+    // Remember the key ranges whose watchers receive deletes. A bulk deletion such as FLUSHDB slows
+    // down in those ranges, so that the watchers keep up.
     state.watches().recordDeliveredEvents(query, result.getEvents(), nowMillis);
     return result;
   }

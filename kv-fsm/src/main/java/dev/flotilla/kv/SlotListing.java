@@ -106,7 +106,7 @@ final class SlotListing {
   }
 
   private void readSlots(Set<Integer> locked) {
-    // Permissions were checked for the range, so the caller's cursor must not point outside it.
+    // The user's permissions cover only the range, so ignore a resume key that lies before it.
     ByteString from =
         Collections.max(
             List.of(range.start(), query.getList().getSlots().getResumeKey()), RangeOrder.BYTES);

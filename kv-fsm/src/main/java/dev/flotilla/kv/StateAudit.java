@@ -103,8 +103,8 @@ public record StateAudit(
 
   private static final class Sums {
     /**
-     * The expiry index entries that are deferred until a slot migration or a lock ends. Both hashes
-     * exclude them.
+     * The expiry index entries of keys that are due, but must not expire until their slot's
+     * migration or their lock ends. Both hashes exclude these entries.
      */
     private final Set<ByteBuffer> deferred = new TreeSet<>();
 

@@ -74,7 +74,8 @@ final class Compaction {
       // The storage key of the value that this change replaced.
       byte[] past = MvccKeys.past(change.key(), change.revision(), change.offset());
       if (change.delete()) {
-        // A delete of many values leaves them in place, and moves them to the history later.
+        // A delete of many keys only marks their values as deleted, and later log entries move them
+        // to the history. Move this value now if that has not happened, so that it can be removed.
         state.deferredDeletes().moveToHistory(change.key());
       }
       byte[] replaced = state.get(past);

@@ -102,7 +102,9 @@ final class EventReader {
       }
     }
 
-    /** Builds a change's event. The flag of {@code toProto} includes the value. */
+    /**
+     * Builds a change's event. The argument {@code true} makes {@code toProto} include the value.
+     */
     private Event event(VersionedStore.Change change) {
       Event.Builder event = Event.newBuilder();
       if (change.delete()) {

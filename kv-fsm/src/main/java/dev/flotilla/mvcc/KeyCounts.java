@@ -66,8 +66,8 @@ final class KeyCounts {
   }
 
   /**
-   * Counts the keys in the interval until the budget is exhausted. The state must have no
-   * uncommitted changes.
+   * Counts the keys in the interval, stopping early once the query has read as many keys or bytes
+   * as {@code budget} allows. The store must have no uncommitted changes.
    */
   Count count(KeyInterval interval, long revision, RangeReader.ReadBudget budget) {
     Count initial = countByScan(interval, revision, MIN_CACHED_KEYS, budget);

@@ -81,9 +81,10 @@ final class LeaseTable {
     }
 
     /**
-     * Returns whether a large deletion of the lease's keys may be spread out, so that later log
-     * entries move the deleted values to the MVCC history. A lease granted below feature level 3
-     * must be deleted exactly as in release 0.1, which moves them immediately.
+     * Returns whether deleting the lease's keys may leave work to later log entries. A delete moves
+     * the old value to the MVCC history, which is deferred if the values are large. A lease granted
+     * below feature level 3 must be deleted exactly as in release 0.1, which moves all values
+     * immediately.
      */
     boolean mayDefer() {
       return owner != null;
@@ -228,8 +229,8 @@ final class LeaseTable {
   }
 
   /**
-   * Deletes the keys of a lease and then the lease. If the keys exceed the limit of one revision,
-   * the next log entry continues.
+   * Deletes the keys of a lease and then the lease. If they are more keys or bytes than one
+   * revision may delete, the next log entry continues.
    */
   private int deleteKeys(long id, Lease lease) {
     List<ByteString> keys = keys(id, ByteString.EMPTY, state.settings().maxChanges());

@@ -23,8 +23,9 @@ final class MvccCommandExecutor {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
   /**
-   * The feature level (cluster-wide format version) from which a large delete leaves its cleanup to
-   * later log entries, and a lease records the user who owns it.
+   * The feature level (cluster-wide format version) from which a large delete leaves it to later
+   * log entries to move the deleted values to the history, and a lease records the user who owns
+   * it.
    */
   private static final int LEVEL_3 = 3;
 

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Encodes and decodes the storage keys of the etcd-style MVCC store. The first two bytes of a key
  * are its area, which selects the kind of record: a client session, a lease, a key attached to a
- * lease, a current or past value, an event, or a deferred delete (whose value has not been moved to
- * the history yet). The package documentation has the full layout.
+ * lease, a current or past value, an event, or a deferred delete. A delete of many keys only marks
+ * each with a deferred delete, and later log entries turn their current values into past ones. The
+ * package documentation has the full layout.
  */
 final class MvccKeys {
   static final int SESSION = 0x0010;

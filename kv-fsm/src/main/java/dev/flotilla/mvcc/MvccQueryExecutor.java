@@ -112,7 +112,7 @@ final class MvccQueryExecutor {
     if (!TxnCheck.isReadOnly(txn)) {
       throw new RefusedException(Status.STATUS_INVALID, "a query cannot write");
     }
-    // False forbids deferring the work of a large delete, which a query cannot contain anyway.
+    // The second argument affects only deletes, which a query cannot contain.
     return transactions.execute(txn, false);
   }
 }

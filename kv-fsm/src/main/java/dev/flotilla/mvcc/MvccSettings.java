@@ -9,9 +9,11 @@ import dev.flotilla.proto.mvcc.v1.Settings;
  * The limits of the etcd-style MVCC store that affect a command's result. The limits are
  * replicated, because replicas with different limits would diverge.
  *
- * @param maxOperations the maximum length of each list in a transaction
+ * @param maxOperations the maximum length of each list of comparisons or operations in a
+ *     transaction
  * @param maxChanges the maximum number of keys that one revision may change
- * @param cleanupBatchSize the number of records that background cleanup removes per log entry
+ * @param cleanupBatchSize the number of records removed per log entry by work that is spread over
+ *     many entries, such as compacting the history
  * @param sessionWindow the number of responses kept per client to deduplicate retries
  * @param sessionTtlMillis how long responses are kept after a client's last command
  * @param sessionRetiredMillis how long after that a late retry is still recognized and rejected

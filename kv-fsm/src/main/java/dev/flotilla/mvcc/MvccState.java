@@ -216,9 +216,9 @@ final class MvccState extends ReplicatedState {
   }
 
   /**
-   * Takes a term's first timestamped entry as its start; the leader's no-op has no timestamp. That
-   * entry advances the replicated clock past the time without a leader, which therefore does not
-   * count against leases.
+   * Records the start of a term at its first entry that has a timestamp, which a leader's no-op
+   * lacks. The store's clock follows the entries' timestamps. Leases restart at the recorded time,
+   * so the period without a leader does not count against them.
    */
   void recordTermStart(long entryTerm, long timestampMillis) {
     if (entryTerm > term && timestampMillis > 0) {

@@ -21,15 +21,15 @@ import java.util.Optional;
  */
 public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   /**
-   * A hint for the storage engine. The first two bytes of a record's key identify its kind (its
-   * "area"), and the kinds from this number up are scanned frequently.
+   * The lowest key prefix of the records for which the storage engine must provide fast range
+   * scans. The prefix is the first two bytes of a record's key, and identifies the record's kind
+   * (its "area").
    */
   public static final int SCANNED_PREFIX = MvccKeys.LEASE_KEY;
 
   /**
    * The command that advances the replicated clock (the latest timestamp of any applied entry), by
-   * which leases and client sessions expire. The array is shared, so that a repeated command is
-   * recognized by reference.
+   * which leases and client sessions expire. The array is shared, and must not be modified.
    */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
@@ -76,8 +76,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     state().recordTermStart(entry.term(), entry.stampMillis());
     compaction.autoCompact();
     compaction.removeNextBatch();
-    // Deleted values move from the current records to the history records. A large delete leaves
-    // that work to later entries, so as not to stall the group.
+    // A key's current value and its past versions are separate records, so a delete has to move the
+    // value. A large delete leaves that work to later log entries, so as not to stall the group.
     state().deferredDeletes().moveNextBatch();
     deletesLeft = state().settings().cleanupBatchSize();
   }
@@ -162,8 +162,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
               .setKeepRevisions(initialSettings.keepRevisions())
               .build());
     }
-    // Lease TTLs restart at a term's first timestamped entry, so that entry must not wait for a
-    // client's write.
+    // Time without a leader must not count against leases, so their TTLs restart at a term's first
+    // entry with a timestamp. The new leader's no-op has none, so a tick supplies that entry.
     if (state.hasHistoryToRemove()
         || state.deferredDeletes().mayExist()
         || (state.awaitsTermStart() && !leases.isEmpty())) {
@@ -183,8 +183,8 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   }
 
   /**
-   * Returns a tick. The index makes consecutive ticks differ, because an identical command is
-   * proposed again only after a delay.
+   * Returns a tick. The index makes consecutive ticks differ, because the leader waits a second
+   * before it proposes an identical maintenance command again.
    */
   private static byte[] tick(long afterIndex) {
     return afterIndex == 0 ? TICK : encode(Tick.newBuilder().setAfterIndex(afterIndex));

@@ -73,9 +73,9 @@ final class RangeReader {
   }
 
   /**
-   * Like {@link #read}, but uses cached counts for keys that are only counted. Where the result
-   * ends then depends on earlier queries, so only read-only queries may use this method, and not
-   * replicated commands, which must be deterministic.
+   * Like {@link #read}, but where only the number of keys is needed, reuses counts that earlier
+   * queries have cached. How much of the range fits the budget then depends on those queries, so
+   * replicated commands, which must be deterministic, may not use this method.
    */
   Chunk readPage(RangeRequest range, ReadBudget budget) {
     long revision = revisionOf(range);

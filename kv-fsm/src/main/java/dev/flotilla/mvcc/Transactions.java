@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Executes etcd-style transactions on the MVCC store. If a transaction is rejected after some of
- * its writes, the caller rolls it back.
+ * its writes, this class does not undo them; the state machine does.
  */
 final class Transactions {
   /** The maximum number of keys that one transaction may read. */

@@ -148,7 +148,8 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(registry::close);
     ThreadTimer timer = new ThreadTimer("balancer-timer");
     closers.push(timer::close);
-    // Nodes do not count "internal" requests as those of a directly connected application.
+    // Nodes count the requests of applications that bypass the balancers. "Internal" keeps this
+    // balancer's requests out of that count.
     GrpcConnections connections =
         new GrpcConnections(
             Map.of(), NodeClient.Options.of(cluster.clusterId()).forInternal(), network);
@@ -195,10 +196,11 @@ public final class BalancerServer implements AutoCloseable {
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
     List<String> seeds = options.seeds();
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
-    // With true, the nodes list this process as a balancer.
+    // With true, status requests identify this process to the nodes as a balancer.
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, true);
     closers.push(admin::close);
-    // Heartbeats detect which nodes this balancer cannot reach, and report them to the others.
+    // Heartbeats detect which nodes this balancer cannot reach. The reachable nodes pass that list
+    // on to the cluster's failure detector.
     GrpcHeartbeats heartbeats = new GrpcHeartbeats(network);
     closers.push(heartbeats::close);
     BalancerHeartbeats linkMonitor =
@@ -206,8 +208,8 @@ public final class BalancerServer implements AutoCloseable {
     linkMonitor.start();
     AuditTrail audit = createAuditTrail(options, router, network, registry, closers);
     Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
-    // Registers this balancer in the metadata group, where the balancers also elect Redis Sentinel
-    // masters.
+    // Registers this balancer in the metadata group, where the balancers also elect which of them
+    // Redis Sentinel clients are given as the master.
     BalancerMembership membership =
         meta.map(store ->
                 new BalancerMembership(
@@ -420,7 +422,8 @@ public final class BalancerServer implements AutoCloseable {
       Network network,
       PrometheusMeterRegistry registry,
       Deque<Runnable> closers) {
-    // Mass deletions, such as flushes and deletes by prefix, are also reported to the nodes.
+    // Mass deletions, such as flushes and deletes by prefix, are also recorded in the nodes' event
+    // logs, so that the record outlives this balancer.
     DeletionReporter reporter =
         new DeletionReporter(network, () -> router.layout().memberAddresses());
     closers.push(reporter::close);

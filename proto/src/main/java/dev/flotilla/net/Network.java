@@ -73,7 +73,10 @@ public final class Network implements AutoCloseable {
 
   private static final int RESET_WINDOW_SECONDS = 30;
 
-  /** Unread replies and partially received messages may each use the heap size divided by this. */
+  /**
+   * Replies that clients have not read yet and partially received messages may each use the heap
+   * size divided by this.
+   */
   private static final int BUFFER_HEAP_DIVISOR = 8;
 
   /** The minimum of each buffer limit, which fits a few messages of the maximum size. */

@@ -192,7 +192,8 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Makes a copy of a replica that later copies do not replace, and then deletes the replica.
+   * Deletes a replica during the recovery of its group, after saving a last copy that later calls
+   * of {@link #copyReplica} do not replace.
    *
    * @param expectedCopy the result of {@link #copyReplica}. Nothing happens if the replica has
    *     changed since
@@ -220,8 +221,9 @@ public final class RaftNode implements AutoCloseable {
   }
 
   /**
-   * Returns a future that completes once a call of {@link NodeHandler#bootstrap} has created the
-   * groups on the running node.
+   * Returns a future that completes once a call of {@link NodeHandler#bootstrap} has made this
+   * node's empty replicas create their groups. Until then, such replicas wait to be contacted by an
+   * existing group.
    */
   public CompletableFuture<Void> bootstrapRequested() {
     return runtime.bootstrapRequested();

@@ -44,8 +44,8 @@ final class CacheScenarios {
       faults.add(new Fault(Fault.Kind.BALANCER_PAUSE, at, millis, 0, 1, random.nextInt(2)));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
-    // Add the two balancers and their clients. The argument false keeps the free disk space below
-    // which nodes reject writes unchanged.
+    // Add the two balancers and their clients. Nodes reject writes when their free disk space falls
+    // below a reserve, which the argument true would enlarge.
     return TxnScenarios.withClients(Scenario.Feature.CACHES, base.withFaults(faults), false);
   }
 }

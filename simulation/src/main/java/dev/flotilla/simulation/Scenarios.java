@@ -248,9 +248,9 @@ public final class Scenarios {
      */
     PLACEMENT(Store.KV_AND_MVCC, placementFaults(), true),
     /**
-     * Backups during slot migrations. Each group replicates a wall clock through its log. Faults
-     * set some of these clocks ahead, and a relocated replica would carry that time along, so
-     * replicas are not relocated.
+     * Backups during slot migrations. Faults set some nodes' wall clocks ahead for good, and with
+     * them the timestamps in their groups' logs. Replicas are not relocated, because they would
+     * carry those timestamps to other nodes.
      */
     BACKUP(Store.KV_AND_MVCC, backupFaults(), true),
     /** Like {@link #ELASTIC}, with batched writes. */

@@ -63,10 +63,7 @@ public final class Simulation {
 
   private static final long POLL_NANOS = 50 * NANOS_PER_MILLI;
 
-  /**
-   * The time without a leader after which a coverage mark (a counter of noteworthy situations) is
-   * hit.
-   */
+  /** The time without a leader after which the run's coverage statistics count a long outage. */
   private static final long LEADERLESS_NANOS = 3_000 * NANOS_PER_MILLI;
 
   /** The number of events after which a run is assumed not to terminate. */
@@ -104,8 +101,8 @@ public final class Simulation {
         switch (scenario.store()) {
           case KV -> new KvWorkload(world, scenario.workload(), metaChecker);
           case MVCC -> new MvccWorkload(world, scenario.workload(), List.copyOf(world.groups()));
-          // The last argument adds a client of the MVCC (etcd) store, which may delete any key
-          // there.
+          // The last argument adds a client of the MVCC (etcd) store. That client may delete any
+          // key there, including the keys by which backups are checked.
           case KV_AND_MVCC ->
               new ElasticWorkload(world, scenario.workload(), metaChecker, !hasBackups);
         };
@@ -173,7 +170,8 @@ public final class Simulation {
       this.control = null;
       this.backups = null;
     }
-    // A burst of writes makes the log of an isolated leader grow quickly.
+    // The nemesis calls burst, which sends many writes, to make the log of an isolated leader grow
+    // quickly.
     this.nemesis = new Nemesis(world, scenario.links(), workload::burst, controlFaults);
     this.convergence = new ConvergenceCheck(world, workload, control);
   }

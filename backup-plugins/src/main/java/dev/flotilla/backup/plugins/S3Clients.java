@@ -45,9 +45,9 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
 /**
  * Builds and owns the AWS SDK clients for one S3 backup location. The region, the credentials and
  * the defaults mode are always set explicitly, and no profile is read, because the SDK's default
- * lookup of each may query the cloud's metadata service. The SDK's retries are disabled, because
- * before each attempt to write, the caller must check that it still holds the location's writer
- * lease.
+ * lookup of each may query the cloud's metadata service. The SDK's retries are disabled, because a
+ * lease lets only one backup process write to the location, and the process must check before each
+ * attempt that it still holds that lease.
  */
 final class S3Clients implements AutoCloseable {
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);

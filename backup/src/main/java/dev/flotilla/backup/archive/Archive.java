@@ -175,8 +175,8 @@ public final class Archive {
 
   /**
    * Downloads a group's checkpoint into a directory, for {@code StateMachine.install}. The
-   * directory's previous content is deleted. The files are not synced, because an interrupted
-   * caller fetches them again.
+   * directory's previous content is deleted. The files are not synced, because a command that is
+   * repeated after a crash downloads them again.
    *
    * @param progress advanced by {@link RestorePoint#checkpointBytes(GroupBackup)}
    */

@@ -82,8 +82,8 @@ public final class DamageFallback {
   }
 
   /**
-   * Extends a cut with the writes that precede a bulk deletion, so that the deleted keys can be
-   * restored with their last values; see {@link RollForward#to}.
+   * Extends a cut with the log entries between it and a later bulk deletion such as FLUSHDB, so
+   * that the deleted keys can be restored with their last values; see {@link RollForward#to}.
    *
    * @param millis the time at which that deletion began
    * @param prefix the key prefix that was deleted
@@ -203,8 +203,8 @@ public final class DamageFallback {
   }
 
   /**
-   * Returns a point with the same cut that uses only intact objects. There is none for a backup's
-   * own cut, which is not recorded in the log.
+   * Returns a point with the same cut that uses only intact objects. There is none for the cut at
+   * which a backup was taken, because the archived log does not record that cut.
    */
   private static Optional<RestorePoint> equivalentPoint(Generation generation, RestorePoint point) {
     if (point.segments().isEmpty()) {
@@ -271,7 +271,8 @@ public final class DamageFallback {
         }
         restorableMillis = Math.max(restorableMillis, segment.name().lastCutMillis());
       }
-      // A cut's label may be ahead of real time, so CutTimes looks up its wall-clock time.
+      // A cut's label comes from the cluster's clock, which may be ahead of real time. CutTimes
+      // looks up the real time.
       return "The backup %1$s %2$s. Restore it with %3$s--to %1$s%4$s"
           .formatted(
               backup.getId(),

@@ -45,7 +45,7 @@ public final class IntegrityChecker {
   /**
    * Reads the objects that the generation's directory listing omits, or shows with a wrong size or
    * in cold storage, stopping at each backup's first bad object. Only a read is conclusive, because
-   * a listing may be incomplete or race with a writer.
+   * a listing may be incomplete or overlap with a running backup.
    */
   void checkSuspects() throws ArchiveException {
     // Scan the listing once first, because each backup's log may have thousands of segments. Even

@@ -202,8 +202,8 @@ public final class Lineage {
   /**
    * Returns whether the generation has a label later than the cluster knows of, which shows that
    * the nodes' data directories were replaced with older copies. A process writes to a target only
-   * while it holds a lease, so only a lost history can have written after the last recorded lease
-   * expired.
+   * while it holds a lease, so a label after the end of the last recorded lease proves that there
+   * was a later lease, which the cluster has forgotten.
    *
    * @param record the metadata group's record of each target's lease and progress, which is rolled
    *     back with the data directories

@@ -5,10 +5,10 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * The stored segments of one chain, a run of archived log with consecutive sequence numbers. Each
- * segment covers a range of these numbers, from its name's {@code first} to its {@code last}.
- * During a merge of segments, or after an interrupted one, two segments may cover the same number;
- * the merged segment takes precedence.
+ * The stored segments of one chain, a gap-free run of archived log. Segments are numbered
+ * consecutively as they are written, and small ones are later merged. A segment thus covers a range
+ * of sequence numbers, from its name's {@code first} to its {@code last}. During a merge, or after
+ * an interrupted one, two segments may cover the same number; the merged segment takes precedence.
  *
  * @param segments the effective segments, in order and without overlap
  * @param supersededByMerge the segments that a merged segment covers completely

@@ -69,8 +69,8 @@ final class RecoveryLine {
   }
 
   /**
-   * Adds the next entries of a group that stores keys by slot. The caller supplies all entries
-   * between the two cuts.
+   * Adds the next entries of a group that stores keys by slot. All entries between the two cuts
+   * must be added before {@link #advance}.
    */
   void add(ArchivedEntries next) throws ArchiveException {
     for (CommittedEntry entry : next.entries()) {
@@ -93,7 +93,8 @@ final class RecoveryLine {
     switch (command.getOpCase()) {
       case BATCH -> command.getBatch().getCommandsList().forEach(inner -> inspect(inner, position));
       case DELETE -> {
-        // A bulk deletion sends unconditional deletes, whereas Redis's DEL has a condition.
+        // A bulk deletion sends unconditional deletes. Redis's DEL does not: its delete requires
+        // the key to be unchanged since the balancer read it.
         if (!command.getDelete().hasCondition()
             && command.getDelete().getKey().startsWith(prefix)
             && position.timestampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {

@@ -245,10 +245,11 @@ final class RestorePointSelector {
   /**
    * Returns each group's last archived position. An archived log that is catching up may not have
    * reached the backup's cut. Such a log may lack a group that was added before that cut, and still
-   * contain a group that was removed before it. A position has {@code added} set if its group was
-   * created during archiving. Its sequence is the number of the archiving round that first saw the
-   * group, and the backup's next sequence that of the first round that may have entries after its
-   * cut.
+   * contain a group that was removed before it.
+   *
+   * <p>Logs are archived in rounds, which have sequence numbers. If a group was created during
+   * archiving, its position's {@code added} names the round that first saw the group. The backup's
+   * {@code getNextSequence} is the first round that may have entries after its cut.
    */
   private static Collection<CutPosition> endPositions(
       BackupManifest backup, LogSegment last, boolean hasLaterCut) {

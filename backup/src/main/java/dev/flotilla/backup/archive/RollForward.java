@@ -18,8 +18,8 @@ import java.util.List;
  * the last seconds before it. Only the sharded groups, which store keys by slot, advance. The MVCC
  * groups, which serve etcd's API, stay at the cut.
  *
- * <p>A {@link RestorePoint} is a backup plus the log segments that lead from it to a cut. Its flag
- * says whether the cut's positions were taken at one instant.
+ * <p>A {@link RestorePoint} is a backup plus the log segments that lead from it to a cut. Its
+ * boolean component says whether the cut's positions were taken at one instant.
  */
 final class RollForward {
   private RollForward() {}
@@ -28,7 +28,9 @@ final class RollForward {
    * Returns the later restore point or, if that is impossible, {@code cut} with a notice that gives
    * the reason.
    *
-   * @param prefix the prefix of the keys whose deletion began at {@code millis}
+   * @param prefix the prefix of the keys whose deletion began at {@code millis}. Clocks differ
+   *     slightly, so the result also excludes the deletes of these keys that are timestamped just
+   *     before then
    * @param cut the newest cut at or before {@code millis}
    * @param generation the archived history of the cluster (each restore starts a new one) that
    *     contains the cut
@@ -40,7 +42,8 @@ final class RollForward {
       return cut;
     }
     try {
-      // A cut's estimated real time differs from its timestamp if a node's clock had been ahead.
+      // A cut's timestamp follows the nodes' clocks but never goes back. So after a clock has been
+      // ahead, the timestamp differs from CutTime's estimate of the real time.
       if (CutTime.of(cut.cut()) != cut.cut().getMillis()) {
         throw ArchiveException.refused("the cluster's time was ahead of the clocks");
       }
@@ -93,7 +96,10 @@ final class RollForward {
     return new RestorePoint(point.generation(), point.backup(), point.cut(), true, recent);
   }
 
-  /** Describes the sharded groups as if they had checkpoints at the cut. */
+  /**
+   * Returns each sharded group's log position at the cut. {@code Archive.readLog} starts reading a
+   * group's log after the index in its {@link GroupBackup}, hence the result type.
+   */
   private static List<GroupBackup> startPositions(RestorePoint cut, RestorePoint next)
       throws ArchiveException {
     if (!cut.groups().containsAll(next.groups()) || !next.groups().containsAll(cut.groups())) {

@@ -10,10 +10,10 @@ import java.util.Optional;
 
 /**
  * An inventory as read from backup storage. The inventory is the catalog of the backups and log
- * chains (gap-free runs of segments) that must exist in a generation (the cluster's history between
- * restores). It is stored either as one object that is overwritten, or as a series of numbered
- * objects. In the numbered form, a marker object under the unnumbered name makes release 0.3 reject
- * the generation.
+ * chains (gap-free runs of archived Raft log segments) that must exist in a generation (the
+ * cluster's history between restores). It is stored either as one object that is overwritten, or as
+ * a series of numbered objects. Release 0.3 knows only the first form. The numbered form therefore
+ * stores a marker under the unnumbered name: an object in a format that release 0.3 rejects.
  *
  * @param inventory the content, or the default instance if it is unreadable
  * @param numbers the numbers of the numbered inventories, ascending
@@ -22,7 +22,8 @@ import java.util.Optional;
 public record StoredInventory(
     Inventory inventory, List<Long> numbers, boolean hasMarker, List<ArchiveException> problems) {
   /**
-   * Reads are retried because a writer deletes an inventory as soon as it has stored the next one.
+   * Reads are retried because the backup process deletes an inventory as soon as it has stored the
+   * next one.
    */
   private static final int MAX_ATTEMPTS = 3;
 

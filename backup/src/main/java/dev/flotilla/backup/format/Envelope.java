@@ -17,9 +17,10 @@ final class Envelope {
   static final int VERSION = 1;
 
   /**
-   * The version of a marker object, whose purpose is to make release 0.3 reject the storage. That
-   * release expects the inventory (backup catalog) in one object that is overwritten. The marker
-   * takes that object's place if each version of the inventory is stored separately.
+   * The version of a marker object, which makes release 0.3 reject storage that it would misread.
+   * That release expects the inventory (backup catalog) in one object that is overwritten. Later
+   * releases may write a new object for each update instead, and then store the marker under the
+   * old name.
    */
   static final int MARKER_VERSION = 2;
 

@@ -55,7 +55,8 @@ public final class ObjectNames {
 
   /**
    * Returns whether the name is that of the unnumbered inventory. A generation either overwrites
-   * that object on each change, or stores numbered versions and keeps only a format marker in it.
+   * that object on each change, or stores numbered versions instead. The unnumbered object is then
+   * only a marker that keeps release 0.3, which cannot read those, from using the backups.
    */
   static boolean isMarker(String object) {
     return object.endsWith(inventory(""));

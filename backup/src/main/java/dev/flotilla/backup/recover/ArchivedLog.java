@@ -80,9 +80,10 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
   }
 
   /**
-   * Rejects an archive of a different history, whose log positions are not comparable and whose log
-   * would be chosen if it were longer. A cluster that was bootstrapped again under the same name
-   * differs only in its nodes' incarnations (the random ids of their data directories).
+   * Rejects an archive of a different history. A recovery chooses among the surviving logs by their
+   * last positions, which are comparable only within one history. A cluster that was bootstrapped
+   * again under the same name differs only in its nodes' incarnations (the random ids of their data
+   * directories).
    *
    * @param archived reads a key of the archived metadata group
    */

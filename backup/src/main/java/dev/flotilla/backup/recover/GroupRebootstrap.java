@@ -70,7 +70,7 @@ record GroupRebootstrap(
       term = Math.max(term, replica.getTerm());
     }
     // The floor, at which counters resume, must also exceed the counters of lost writes. It is
-    // normally the current time in microseconds, which no counter outruns.
+    // normally the current time in microseconds, because no counter grows by a million per second.
     long floor = CounterFloor.of(highest, stateMillis * 1_000, ports.nowMicros());
     return CounterFloor.origin(Math.max(floor, minFloor), term);
   }
@@ -181,8 +181,8 @@ record GroupRebootstrap(
   }
 
   /**
-   * Bootstraps the group, with retries: a node rejects the call while it opens an empty replica in
-   * place of the stopped one.
+   * Bootstraps the group, with retries. A surviving node replaces its stopped replica with an empty
+   * one, and rejects the call until that is open.
    */
   private void bootstrap(SeedDistributor distributor, Seed seed) throws IOException {
     for (int attempt = 1; ; attempt++) {
@@ -214,8 +214,9 @@ record GroupRebootstrap(
     SortedMap<Integer, String> addresses = new TreeMap<>();
     initialVoters.forEach(node -> addresses.put(node, survey.address(node)));
     for (int poll = 0; poll < MAX_LEADER_POLLS; poll++) {
-      // Until the members' incarnations (random replica ids) are registered, every election needs
-      // all members. A settled membership is committed and not joint.
+      // A new group records each member's incarnation (random replica id), by which it detects a
+      // lost disk. Until then, every election needs all members. A settled membership is committed
+      // and not joint.
       boolean isServing =
           new NodeReports(ports.statuses(addresses))
               .leaderOf(group.getId())

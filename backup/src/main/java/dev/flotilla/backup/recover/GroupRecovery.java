@@ -52,8 +52,9 @@ public record GroupRecovery(
     GroupSpec group = survey.group(request.group());
     QuorumStatus quorum = QuorumStatus.of(survey, group.getId());
     if (quorum.leader().isPresent()) {
-      // A metadata group that has a leader may still have lost its records of moves (slot
-      // migrations).
+      // A metadata group that has a leader may still need repair: if it was rebuilt from a node's
+      // cached copy after losing its data, it lacks the moves (slot migrations) that were in
+      // progress.
       Optional<RecoveryPlan> repair = isMeta ? LostMoveRepair.find(ports) : Optional.empty();
       if (repair.isPresent()) {
         return repair.get();

@@ -23,12 +23,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Builds the state from which a group that owns slots restarts after a recovery from quorum loss.
  * The state has the slots that the metadata group assigns to the group, because the surviving log
- * may have missed a move (slot migration). Slots that the log lacks are copied from the source of a
- * committed move, which deletes them only after the destination has served them.
+ * may have missed a move (slot migration). If the log lacks slots that were moving to this group,
+ * they are copied from their previous group (the move's source), which keeps them until the new
+ * owner serves them.
  *
- * <p>All two-phase commit records are kept: locks, decisions, and the fences that reject late
- * steps. The other groups keep running, so only normal lock resolution can determine the outcome of
- * those transactions.
+ * <p>All two-phase commit records are kept: locks, decisions, and the fences that keep aborted
+ * transactions from committing. The other groups keep running, so those transactions are left to
+ * the nodes' background task that finishes abandoned ones.
  */
 final class KvInitialState implements InitialState {
   private static final int MAX_RANGES_SHOWN = 100;
@@ -79,7 +80,8 @@ final class KvInitialState implements InitialState {
     KvInitialState initial = new KvInitialState(survey.state(), group, replayed, progress);
     if (replayed != null) {
       KvCopy copy = new KvCopy(replayed.engine());
-      // A slot is complete if the copy has all its records, even if the group does not own it.
+      // A slot is complete if the copy has all its records. Besides the owned slots, that can apply
+      // to slots that were moving in or out.
       initial.addSource(copy, copy.completeSlots());
     }
     for (Move move : survey.state().slotMoves().values()) {
@@ -182,7 +184,8 @@ final class KvInitialState implements InitialState {
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty) {
     // The epoch is the version of a group's slot assignment. A copy at epoch 0 was never assigned
-    // slots or settings. The desired limit on value sizes includes any pending increase.
+    // slots or settings. The metadata group may hold a higher limit on value sizes, which the copy
+    // has not received yet.
     KvSettings settings =
         copies.stream()
             .filter(copy -> copy.epoch() > 0)

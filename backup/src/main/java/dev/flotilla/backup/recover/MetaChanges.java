@@ -16,8 +16,9 @@ final class MetaChanges {
 
   /**
    * Returns a change that removes the lost nodes, and cancels the operations in progress on the
-   * group's old members. The group's undecided moves (slot migrations) are aborted, because the old
-   * group may have finished copying one, which the metadata group's leader could still commit.
+   * members that the group had before the recovery. A move (slot migration) first copies records,
+   * and is then committed by the metadata group's leader. The group's uncommitted moves are
+   * aborted, because that leader could otherwise commit a copy that involved the old members.
    */
   static StateChange fence(ClusterState state, int group, Collection<Integer> lost) {
     StateChange change = new StateChange(state).requireUnchanged(StateKeys.SLOTS);

@@ -218,7 +218,8 @@ final class MetaInitialState implements InitialState {
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty)
       throws IOException {
     ClusterState corrected = MetaChanges.correct(layout, correctTable(origin.index())).result();
-    // Fencing removes the lost nodes, and cancels the operations on the group's old members.
+    // Fencing removes the lost nodes, and cancels any pending relocation of one of the group's old
+    // replicas.
     StateChange change = MetaChanges.fence(corrected, meta.getId(), survey.lost());
     Members.Builder members = Members.newBuilder().setTerm(origin.term()).setIndex(origin.index());
     for (int node : initialVoters) {

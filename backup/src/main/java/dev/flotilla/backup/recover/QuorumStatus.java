@@ -22,8 +22,7 @@ import org.jspecify.annotations.Nullable;
  * @param voters the voters, including both configurations during joint consensus
  * @param finalVoterCount the number of voters once any membership change completes
  * @param leader the node that currently leads the group, if any
- * @param hasQuorum whether enough voters respond and still have the replicas that the group has
- *     registered
+ * @param hasQuorum whether enough voters respond and have not lost their data
  * @param hasEveryWrite whether the responding voters are known to have every committed entry
  *     between them
  * @param unaccountedVoters the voters that neither respond nor have been declared lost

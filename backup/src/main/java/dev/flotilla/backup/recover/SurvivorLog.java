@@ -19,9 +19,9 @@ import java.util.List;
 
 /**
  * A {@link LogSource} that downloads a surviving node's copy of its replica, for a recovery from
- * quorum loss. The copy consists of a checkpoint, whose position is {@code getState}, and all later
- * log entries. A {@link Replay} applies both to a local state machine, in the scratch space of a
- * {@link Workspace}.
+ * quorum loss. The copy consists of a checkpoint of the state machine, whose log index and term
+ * {@code copy.getState()} gives, and all later log entries. A {@link Replay} applies both to a
+ * local state machine, in the scratch space of a {@link Workspace}.
  */
 public record SurvivorLog(String description, ReplicaCopy copy, Reader reader)
     implements LogSource {

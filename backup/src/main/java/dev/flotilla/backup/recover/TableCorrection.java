@@ -32,15 +32,16 @@ import java.util.stream.Stream;
  * MoveSide}.
  *
  * <p>A group is <i>serving</i> if it has a leader, and <i>lost</i> if it has no majority. A move is
- * <i>open</i> while a group waits for its next step. Every open move gets a decided record, so that
- * the metadata group's leader finishes it:
+ * <i>open</i> while a group waits for its next step. Every open move is recorded as committed or
+ * aborted, so that the metadata group's leader finishes it:
  *
  * <ul>
  *   <li>A decision that a node has seen is kept, because that node may still execute it.
  *   <li>A move whose slots were activated or released is committed.
- *   <li>A frozen move whose target may be a lost group is committed too. That group may have issued
- *       revisions in the slots, and only its own recovery raises the slots' revision counters so
- *       that none is reused. That recovery copies the slots from the source.
+ *   <li>A frozen move whose target may be a lost group is committed too. That group may already
+ *       have accepted writes to the slots, whose revisions the source would reuse. The later
+ *       recovery of the lost group copies the slots from the source, and raises their revision
+ *       counters.
  *   <li>Any other move is aborted.
  *   <li>A slot that no serving group owns is assigned to a lost group.
  * </ul>
@@ -340,7 +341,8 @@ final class TableCorrection {
 
   /**
    * Builds the corrected table. Each group's epoch (slot assignment version) must be one that the
-   * group will reach, because key listings wait for it.
+   * group will reach, because a key listing waits until the group reports that epoch, so as to miss
+   * no migrating key.
    */
   private ClusterLayout table(SortedMap<Integer, Move> moves, BitSet reassigned) {
     SortedMap<Integer, GroupEpoch> epochs = new TreeMap<>();

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * Replays one group's checkpoint and log through its state machine, in scratch space outside a
  * node.
  *
- * <p>A command that a node proposed and that this release does not know fails the replay, just as
- * it stops a replica. An unknown client command is only rejected, as every replica rejected it;
- * otherwise any client could make a backup unusable. Comparing state hashes confirms that the
- * replicas did the same.
+ * <p>An internal command, such as a step of a slot migration, that this release does not know fails
+ * the replay, just as it stops a replica. An unknown client command is only rejected, as every
+ * replica rejected it; otherwise any client could make a backup unusable. Comparing state hashes
+ * confirms that the replicas did the same.
  */
 public final class Replay implements AutoCloseable {
   /** Limits the changes that one call of the state machine holds in memory. */
@@ -76,9 +76,10 @@ public final class Replay implements AutoCloseable {
   }
 
   /**
-   * Starts saving the records of slots that migrate to another group. A migration freezes the
-   * slots, and then releases them for deletion. If the groups' logs end at different instants, the
-   * destination's log may lack the arrival of those slots.
+   * Starts saving the records of slots that migrate to another group. A migration first freezes the
+   * slots, which stops writes to them, and later releases them, which deletes their records here.
+   * If the destination's archived log ends before the slots arrived there, the saved records are
+   * the only copy.
    */
   public void keepDepartedSlots() {
     keepsDeparted = isKv();

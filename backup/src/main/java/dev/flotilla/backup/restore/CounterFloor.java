@@ -31,8 +31,8 @@ public final class CounterFloor {
 
   /**
    * The start of 2026, from which initial terms count seconds. Counting from 1970 would slow down
-   * new members: an empty replica advances only 2^20 terms per message, so each year adds 30
-   * heartbeats to its catch-up time.
+   * new members: as a guard against forged terms, a replica raises its term by at most 2^20 per
+   * message, so each year adds 30 heartbeats to an empty replica's catch-up time.
    */
   private static final long FIRST_TERM_MICROS = 1_767_225_600_000_000L;
 

@@ -35,10 +35,12 @@ import java.util.function.Consumer;
 /**
  * Builds the initial states of a new cluster from the replayed groups of a backup. A {@link Replay}
  * is one old group with its log applied up to the restore point, and a {@code KvCopy} reads the
- * stored state of a sharded ({@code Kv}) group, one that owns slots. Slots are redistributed to
- * their owners in the new cluster. Keyspaces (the MVCC groups that serve etcd's API) are restored
- * whole and matched by name; a keyspace that the backup lacks starts empty, and the metadata group
- * ({@code meta}) is rebuilt. Committed transactions are completed, and all others are dropped.
+ * stored state of a sharded ({@code Kv}) group, one that owns slots.
+ *
+ * <p>Slots are redistributed to their owners in the new cluster. Keyspaces (the MVCC groups that
+ * serve etcd's API) are restored whole and matched by name; a keyspace that the backup lacks starts
+ * empty, and the metadata group ({@code meta}) is rebuilt. Committed transactions are completed,
+ * and all others are dropped.
  */
 public final class Rebuild {
   private static final long MICROS_PER_MILLI = 1_000;
@@ -85,7 +87,10 @@ public final class Rebuild {
    */
   private final CutDecisions decisions;
 
-  /** The position at which the logs of the new groups begin. */
+  /**
+   * The position at which the logs of the new groups begin. It lies above all of the old cluster's
+   * log indexes and revisions, so that none is reused.
+   */
   private final AppliedPosition origin;
 
   private final KvSettings settings;
@@ -246,8 +251,8 @@ public final class Rebuild {
     KvEngine engine = newEngine(meta);
     SortedMap<String, ByteString> keys =
         RestoredMeta.keys(initialState, origin, options.generation(), settings, access);
-    // The metadata group has a record of the cluster's backups. The new record keeps only the ids
-    // of the earlier timelines, as its ancestors.
+    // The metadata group has a record of the cluster's backups. Of that record, the new cluster
+    // keeps only the ids of the timelines from which it descends.
     BackupRecords.serializedChildOf(readOldMeta(BackupRecords.KEY))
         .ifPresent(record -> keys.put(BackupRecords.KEY, record));
     readOldMeta(StateKeys.QUOTAS).ifPresent(quotas -> keys.put(StateKeys.QUOTAS, quotas));

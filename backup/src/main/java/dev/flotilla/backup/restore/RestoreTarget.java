@@ -136,8 +136,8 @@ public final class RestoreTarget {
   }
 
   /**
-   * Bootstraps the groups. The metadata group comes last, so that balancers that start in the
-   * meantime serve no requests.
+   * Bootstraps the groups. The metadata group comes last, because a starting balancer serves no
+   * requests until it has read that group, and so cannot expose a partial restore.
    */
   public void bootstrap(List<Seed> seeds) throws SeedNodeException {
     for (Seed seed : metadataGroupLast(seeds)) {

@@ -53,8 +53,8 @@ public record RestoredCluster(
       if (Rebuild.isKv(group.layout())) {
         KvCopy copy = new KvCopy(group.engine());
         // KvCopy reads the stored state of a group that owns slots (isKv), as opposed to an
-        // etcd-style group. That data is within the group's own limits, so most restores can skip
-        // this scan.
+        // etcd-style group. No key or value exceeds the limits in that state's settings, so the
+        // scan for the largest is needed only if the new limits are lower.
         if (copy.settings().maxKeyBytes() > limits.key()
             || copy.settings().maxValueBytes() > limits.value()) {
           largest = largest.max(copy.largest());

@@ -128,7 +128,7 @@ public final class ArchiveService {
   }
 
   private Duration collect() throws IOException {
-    // A session has ended once the cluster has left the session's generation.
+    // A session writes to one generation, and ends when the cluster is known to be in another.
     if (divergenceReason.isEmpty() && current.session().hasEnded()) {
       divergenceReason = DivergedHistoryException.ROLLBACK_REASON;
     }

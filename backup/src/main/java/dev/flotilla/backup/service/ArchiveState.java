@@ -165,7 +165,8 @@ final class ArchiveState {
             .setSpooledBytes(spooledBytes);
     ChainEnd needed = retainedFrom == null ? collected : retainedFrom;
     if (needed != null) {
-      // The nodes also retain the last archived entry, which is compared to detect a diverged log.
+      // The nodes retain the entries after the reported index. Subtract 1, so that the service can
+      // fetch the last archived entry again and check that it is unchanged.
       needed
           .positions()
           .forEach((group, position) ->

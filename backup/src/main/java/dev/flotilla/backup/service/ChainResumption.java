@@ -74,8 +74,9 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
       return new ChainResumption(null, chain, "the end of the archived log is missing");
     }
     // The reported progress is replicated state, so it is rolled back along with the nodes' data
-    // directories. A run that was killed during its first backup has reported archived log
-    // positions, but no restorable time.
+    // directories. Progress far behind backup storage therefore indicates a rollback. The exception
+    // is a run that was killed during its first backup, which has reported archived log positions,
+    // but no restorable time.
     boolean killedAtFirstBackup =
         reported.getRestorableMillis() <= WriterSession.NOTHING_RESTORABLE
             && reported.getArchivedCount() > 0;

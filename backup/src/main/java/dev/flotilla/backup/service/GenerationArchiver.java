@@ -34,7 +34,8 @@ import org.jspecify.annotations.Nullable;
  * into a local spool, uploaded to the target (backup storage location), and recorded in the
  * target's inventory (catalog). The segments form chains: gap-free runs of log, each of which needs
  * a backup to be restorable. A {@link ChainEnd} is the point up to which a chain has been
- * collected.
+ * collected. Progress is reported to the cluster, whose nodes retain the log entries that are still
+ * to be collected.
  */
 final class GenerationArchiver {
   private static final Duration IDLE_DELAY = Duration.ofMillis(100);
@@ -200,8 +201,9 @@ final class GenerationArchiver {
 
   /**
    * Refreshes the feature level (the cluster-wide format version) only periodically, because the
-   * query waits for nodes that are down. A new group forces a refresh, because adding a group ends
-   * the chain unless the level is known to be at least that of release 0.4.
+   * query waits for nodes that are down. A new group forces a refresh. Release 0.3 cannot restore a
+   * group that was added after the chain's backup, so below release 0.4's level such a group ends
+   * the chain.
    */
   private void refreshLevel(Cut cut) throws SourceException {
     if (clock.nanoTime() - levelRefreshedNanos >= LEVEL_REFRESH_INTERVAL.toNanos()
@@ -280,7 +282,8 @@ final class GenerationArchiver {
 
   private Duration prune() throws IOException {
     damageFoundByPruning = Map.of();
-    // This is not a dry run, and the start of the retention period is not reported.
+    // False means that this is not a dry run. The empty callback ignores the time at which the
+    // retention period starts.
     PruneResult pruned =
         new Pruner(session, progress, false).prune(retention, collector::newestChain, _ -> {});
     damageFoundByPruning = pruned.damage();

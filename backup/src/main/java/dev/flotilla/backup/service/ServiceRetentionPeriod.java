@@ -34,8 +34,9 @@ final class ServiceRetentionPeriod implements Pruner.RetentionPeriod {
       newestMillis = archived.newestMillis();
       newestSinceNanos = clock.nanoTime();
     }
-    // Time that elapsed on the monotonic clock is real and counts in full, so that full storage is
-    // eventually freed.
+    // The part of the latest gap that elapsed on the monotonic clock is no clock jump, and counts
+    // in full. Otherwise, once full backup storage stops new backups, the old ones would never
+    // expire.
     long observedGapMillis = Duration.ofNanos(clock.nanoTime() - newestSinceNanos).toMillis();
     long counted = 0;
     long skipped = 0;

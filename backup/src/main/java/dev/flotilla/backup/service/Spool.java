@@ -32,8 +32,8 @@ final class Spool {
 
   /**
    * Keeps the segments of an earlier run that directly continue their chain (gap-free run of
-   * segments) in backup storage, and deletes the others. A writer on another machine may since have
-   * uploaded different segments with the same sequence numbers.
+   * segments) in backup storage, and deletes the others. A backup service on another machine may
+   * since have uploaded different segments with the same sequence numbers.
    *
    * @param generation what backup storage holds of the cluster's history since its last restore or
    *     rollback

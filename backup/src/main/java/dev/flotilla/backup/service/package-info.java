@@ -1,7 +1,7 @@
 /**
  * Continuous log archiving with periodic base backups, for point-in-time recovery. This is the
  * service behind {@code backup run}. Unlike a single database's WAL archive, it covers many Raft
- * logs, so it also records cuts: consistent sets of log positions, one per group. The caller
+ * logs, so it also records cuts: consistent sets of log positions, one per group. The service
  * repeats three tasks, either on separate threads or sequentially:
  *
  * <ol>
@@ -12,9 +12,9 @@
  * </ol>
  *
  * <p>Collecting never calls the target, so it continues while the target is down. When the spool is
- * full, collecting pauses, and the nodes retain the log up to their size limit. If they compact it,
- * the current chain (gap-free run of segments) ends. The next cut begins a new chain, which needs a
- * new backup.
+ * full, collecting pauses, and the nodes retain the uncollected entries until their write-ahead
+ * logs reach the maximum size. If they compact it, the current chain (gap-free run of segments)
+ * ends. The next cut begins a new chain, which needs a new backup.
  *
  * <p>From feature level (cluster-wide format version) 5 on, a newly added group joins the chain
  * with its first entry, and needs no new backup.

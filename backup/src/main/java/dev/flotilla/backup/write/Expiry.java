@@ -72,8 +72,8 @@ final class Expiry {
         generation.backups().reversed().stream()
             .filter(it -> !expired.contains(it.getId()) && ages.isLater(it.getId(), id))
             .filter(it -> !overlapsRetention || isOld(it.getId()))
-            // A standalone backup has no archived log, so it cannot replace a backup whose log
-            // extends past it, unless that log's end time is in the future and thus wrong.
+            // A backup that has no archived log cannot replace an older backup whose log reaches a
+            // later time, unless that time is in the future and thus wrong.
             .filter(it ->
                 !it.getChain().isEmpty()
                     || logEndMillis <= it.getCut().getMillis()

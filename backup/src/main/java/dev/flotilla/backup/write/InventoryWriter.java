@@ -22,9 +22,10 @@ import java.util.function.Consumer;
  * or a series of numbered objects plus a marker under the unnumbered name, which identifies the
  * format.
  *
- * <p>A lease in the cluster's metadata admits one writer at a time, but cannot exclude a writer
- * that belongs to a clone of the cluster. The inventory therefore records its writer's token (an
- * id) and start time as well as the lease's name; the writer that started later wins. Thread-safe.
+ * <p>A lease in the cluster's metadata admits one writer (backup process) at a time. But a cluster
+ * that was started from a copy of the data directories grants leases independently, and may write
+ * to the same storage. The inventory therefore records its writer's token (an id) and start time as
+ * well as the lease's name; the writer that started later wins. Thread-safe.
  */
 final class InventoryWriter {
   /**
@@ -206,8 +207,9 @@ final class InventoryWriter {
             StoredInventory.marker(desired.getCluster()).toByteArray(),
             leaseCheck);
       } catch (ArchiveException e) {
-        // Without the marker, release 0.3 reads a stale inventory, but still refuses to restore
-        // data in a newer format.
+        // Tolerate storage that forbids overwriting the unnumbered inventory with the marker.
+        // Release 0.3 then reads that stale inventory, but still refuses to restore data in a newer
+        // format.
         if (e.reason() != Reason.PROTECTED) {
           throw e;
         }
@@ -222,7 +224,8 @@ final class InventoryWriter {
         store.delete(ObjectNames.inventory(generation, numbers.getFirst()), leaseCheck);
         numbers.removeFirst();
       } catch (ArchiveException e) {
-        // Old inventories are harmless, and pruning reports storage that rejects deletions.
+        // Old inventories are harmless, and the operator learns of rejected deletions when old
+        // backups are pruned.
         mayDelete = e.reason() != Reason.PROTECTED;
         return;
       }

@@ -154,9 +154,9 @@ final class ObjectUpload {
 
   private boolean tryPut(ObjectReference reference, byte[] content) throws IOException {
     Target.ObjectInfo existingObject = existing.get(reference.getName());
-    // Avoid the name of an object that is temporarily restored from cold storage. If the storage
-    // refuses an overwrite, the put counts as a success as long as the stored content matches. But
-    // this object would later return to cold storage and become unreadable.
+    // Avoid the name of an object that is temporarily restored from cold storage. WriterSession.put
+    // treats a refused overwrite as a success if the stored content matches, so the backup could
+    // come to rely on an object that later returns to cold storage and becomes unreadable.
     if (existingObject != null && (writeOnce || existingObject.thawed())) {
       return false;
     }

@@ -23,9 +23,9 @@ import java.util.function.Supplier;
 /**
  * Deletes expired backups and logs from a target (backup storage location), after verifying that an
  * intact backup remains. They are first removed from the inventory, the catalog of what must exist.
- * Expiry applies only to the writer's own generation (timeline of the cluster), because another
- * generation may belong to a cluster that is still running, or be the last copy from before a
- * restore.
+ * Each restore starts a new generation (timeline of the cluster). Expiry applies only to the
+ * cluster's current one, because another generation may belong to a cluster that is still running,
+ * or be the last copy from before a restore.
  */
 public final class Pruner {
   private static final String ALLOW_LAST_HINT = ", or add --allow-last to delete it all the same";
@@ -92,7 +92,7 @@ public final class Pruner {
         integrity.generation(), expiry.expired(), expiry.keptAsFallback(), chain, clusterMillis);
   }
 
-  /** Deletes one backup of the writer's generation, or the whole of another generation. */
+  /** Deletes one backup of the current generation, or the whole of another generation. */
   public PruneResult drop(String name) throws IOException {
     return drop(name, false);
   }
@@ -182,8 +182,8 @@ public final class Pruner {
 
   /**
    * Returns whether another cluster appears to be writing {@code other}, judging by the time of its
-   * newest cut (consistent restore point). A restored cluster may run alongside the original, and a
-   * cluster's lease on the target excludes only that cluster's other writers.
+   * newest cut (consistent restore point). A restored cluster may run alongside the original, and
+   * the exclusive write access is a lease stored in one cluster, which the other does not see.
    */
   private boolean isStillWritten(Generation other, Generation current) {
     long newest = other.newestMillis();
@@ -192,8 +192,8 @@ public final class Pruner {
   }
 
   private PruneResult dropGeneration(Generation other) throws IOException {
-    // All backups expire. The empty strings below mean that no live chain or marker of an
-    // interrupted backup is kept.
+    // All backups expire. The empty strings below mean that nothing is kept for running log
+    // archiving or for an unfinished backup.
     SortedSet<String> all = other.backupIds();
     if (dryRun) {
       return dryRunResult(RetentionPlan.forExpired(other, all, "", ""), new TreeSet<>(), Map.of());
@@ -224,8 +224,8 @@ public final class Pruner {
       String liveChain,
       long clusterMillis)
       throws IOException {
-    // A backup first stores a start marker, which protects its uploaded objects if it is
-    // interrupted.
+    // A backup first stores an empty object, its start marker. If the backup is interrupted, the
+    // marker makes pruning keep the uploaded objects, so that a retry can reuse them.
     String marker = StartMarkers.pending(generation, clusterMillis).orElse("");
     Function<SortedSet<String>, RetentionPlan> planFor =
         ids -> {

@@ -15,8 +15,8 @@ import java.util.Optional;
 /**
  * Merges small archived log segments, because one segment every five seconds would add up to six
  * million objects per year. A merged segment is never merged again, so no entry is written more
- * than twice. The originals are deleted by the next pruning run, which gives a running restore time
- * to read them.
+ * than twice. The originals are deleted only when expired backups are next removed, which gives a
+ * running restore time to read them.
  */
 public final class SegmentMerger {
   /** The exclusive write access to backup storage. */

@@ -13,8 +13,9 @@ import java.util.TreeSet;
 
 /**
  * Manages the empty objects {@code GENERATION/started/ID}, which mark that a backup has begun to
- * upload files to a generation (timeline of the cluster). No manifest references those files yet,
- * but the marker makes pruning keep them, so that a retry need not upload them again.
+ * upload files to a generation (timeline of the cluster). Pruning normally deletes the files that
+ * no completed backup's manifest references. A marker makes it keep them, so that a retry need not
+ * upload them again.
  */
 final class StartMarkers {
   private static final Duration LIFETIME = Duration.ofDays(7);
@@ -55,8 +56,8 @@ final class StartMarkers {
   }
 
   /**
-   * Writes a marker, unless one is pending. Retries do not extend the protection, so that failing
-   * attempts cannot fill the storage.
+   * Writes a marker, unless {@link #pending} finds one. Retries do not extend the protection, so
+   * that failing attempts cannot fill the storage.
    */
   void start(String id) throws IOException {
     if (pending(generation, ObjectNames.millisOf(id)).isEmpty()) {
@@ -67,7 +68,8 @@ final class StartMarkers {
 
   void clear() throws IOException {
     try {
-      // Delete only the newest marker. Older ones remain only if the storage rejects deletions.
+      // Delete only the newest marker. Older ones exist only if the storage has rejected their
+      // deletion.
       if (!ids.isEmpty()) {
         session.delete(ObjectNames.startMarkers(generation.name()) + ids.getLast());
       }

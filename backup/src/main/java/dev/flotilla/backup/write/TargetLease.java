@@ -20,14 +20,15 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * The lease that admits one writer at a time to a target (backup storage location). The lease is
- * stored in the cluster's metadata group. A path or URL cannot identify the lease, because one
- * target has many spellings, and two targets may have the same one. So the lease's name is kept in
- * the target's inventory (catalog). A copy of the target inherits that name. Once restore points
- * that the copy lacks have been reported under the lease, the copy gets a separate lease.
+ * The lease that admits one writer (backup process) at a time to a target (backup storage
+ * location). The lease is stored in the cluster's metadata group. A path or URL cannot identify the
+ * lease, because one target has many spellings, and two targets may have the same one. So the
+ * lease's name is kept in the target's inventory (catalog).
  *
- * <p>The metadata group's backup record holds each lease, and the times of the newest backup and
- * restore point that its holders have reported. A label is the timestamp of a restore point.
+ * <p>Writers report the times of their newest backup and restore point to the metadata group, whose
+ * backup record holds those times with each lease. If an operator copies a target, the copy
+ * inherits the lease's name, but gets a separate lease once the record shows restore points that
+ * the copy lacks. A label is the timestamp of a restore point.
  *
  * @param recordedName the lease name in the inventory, or empty if there was none
  * @param sinceMillis the metadata group's time just before the lease was acquired
@@ -77,8 +78,9 @@ record TargetLease(
           name.equals(location)
               || name.startsWith(location + " (")
               || name.equals(archive.store().location());
-      // A different location may be an alias of this target, so its lease is skipped only if it is
-      // free or shows restore points that this target lacks.
+      // A name that does not match this location may be another spelling of it. Try the next name
+      // only if this lease shows restore points that this target lacks, or is free and known to
+      // belong to another target.
       if (!matchesLocation
           && (belongsToOtherTarget || (isFree(after, name) && isOtherTarget.test(name)))) {
         continue;

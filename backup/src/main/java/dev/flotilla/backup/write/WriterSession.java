@@ -92,9 +92,9 @@ public final class WriterSession implements AutoCloseable {
     generation = ObjectNames.generation(record.getGeneration());
     StoredInventory found = StoredInventory.read(archive.store(), generation);
     Inventory before = found.inventory();
-    // The inventory names the lease that protects the target. recordedName() is the lease that the
-    // inventory named just before this session acquired its own, so any third name is from a
-    // concurrent writer.
+    // The cluster stores each lease under a name, and a writer records its lease's name in the
+    // inventory. recordedName() is the name found there just before this session acquired its
+    // lease, so any third name is from a concurrent writer.
     if (!before.getLease().isEmpty()
         && !before.getLease().equals(targetLease.name())
         && !before.getLease().equals(targetLease.recordedName())) {
@@ -132,9 +132,10 @@ public final class WriterSession implements AutoCloseable {
 
   /**
    * Opens a session on a target that may be a copy of another one. A copy's inventory still names
-   * the original's lease, so {@code isOtherTarget} helps to give the copy a separate lease.
+   * the original's lease, although the copy needs a separate one.
    *
-   * @param isOtherTarget tests whether a location is known to be a different target from this one
+   * @param isOtherTarget tests whether the path or URL after which a lease is named is known to be
+   *     a different target from this one
    */
   public static WriterSession open(
       ClusterSource source,

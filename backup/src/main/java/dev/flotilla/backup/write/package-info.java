@@ -1,7 +1,7 @@
 /**
  * Incremental, content-addressed backups and their retention. This package takes backups, merges
- * log segments, and prunes a target (backup storage location); the caller supplies the threads and
- * the clock. A lease admits one writer at a time, so pruning never runs concurrently with a backup.
+ * log segments, and prunes a target (backup storage location). Its threads and clock are injected.
+ * A lease admits one writer at a time, so pruning never runs concurrently with a backup.
  *
  * <p>The order of writes makes every interruption harmless. A backup writes its objects, then its
  * manifest, then the inventory (the catalog of what must exist). Pruning uses the reverse order:
@@ -13,8 +13,8 @@
  *
  * <p>A backup reuses the files that the target already has, after verifying them. It uploads again
  * the files that are damaged or in a cold storage class such as {@code GLACIER}, the files that the
- * storage engine has compacted, and all files of a group that is read from a different replica.
- * After a rotation of the encryption key, the whole backup is uploaded.
+ * storage engine has compacted, and all files of a group that is read from a different replica than
+ * in the previous backup. After a rotation of the encryption key, the whole backup is uploaded.
  *
  * <h2>How pruning handles failures</h2>
  *

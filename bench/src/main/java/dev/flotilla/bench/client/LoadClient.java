@@ -73,8 +73,8 @@ public interface LoadClient {
     } catch (IOException | InterruptedException | RuntimeException e) {
       e.printStackTrace();
     }
-    // Exit explicitly, because some client libraries leave threads running and the caller would
-    // wait forever.
+    // Exit explicitly, because some client libraries leave threads running and the parent process
+    // would wait forever.
     System.exit(0);
   }
 }

@@ -23,7 +23,7 @@ import java.util.Optional;
  * The benchmark parts that compare the disk writes of Flotilla and etcd under light load, and their
  * CPU usage when idle. Flotilla's writes are HTTP form posts, and etcd's use its JSON gateway.
  *
- * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
+ * @param run the shared context, whose {@code runner()} schedules the trials (measured runs)
  */
 record LightLoadParts(GrowthRun run) {
   private static final double LEAD_IN_SECONDS = 0.3;

@@ -47,7 +47,8 @@ record RequestsPart(GrowthRun run) {
       Experiment experiment, int round, Deployment cluster, Reading.Generator load)
       throws IOException, InterruptedException {
     int seconds = run.timing().wholeSeconds();
-    // Only one setup is measured, so its label is empty.
+    // The empty label would distinguish configurations of Flotilla in the report, but only one is
+    // measured.
     return run.runTrial(experiment, round, seconds, Subject.FLOTILLA, "", cluster, load);
   }
 }

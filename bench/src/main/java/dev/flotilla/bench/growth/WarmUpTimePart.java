@@ -11,7 +11,7 @@ import java.util.Set;
  * warm cluster. Because the machine's speed drifts, the warm cluster is measured again in each
  * round. The first round uses the warm cluster's own warm-up instead of starting a new cluster.
  *
- * @param run the shared context, whose {@code turns()} schedules the trials (measured runs), and
+ * @param run the shared context, whose {@code runner()} schedules the trials (measured runs), and
  *     whose {@code formLoad} posts HTTP forms to a cluster's balancer
  */
 record WarmUpTimePart(GrowthRun run) {

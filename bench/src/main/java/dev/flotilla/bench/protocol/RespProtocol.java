@@ -149,8 +149,8 @@ public record RespProtocol(
   }
 
   /**
-   * Collects the replies of one operation. The replies are copied out of Netty's buffers, because
-   * the consumer does not release buffers.
+   * Collects the replies of one operation. The replies are copied out of Netty's buffers, so that
+   * later handlers need not release them.
    */
   private static final class ReplyDecoder extends MessageToMessageDecoder<RedisMessage> {
     private final int replyCount;

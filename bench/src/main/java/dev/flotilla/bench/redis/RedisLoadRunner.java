@@ -13,8 +13,8 @@ import java.util.function.Function;
 /**
  * Warms up and measures the workloads of the Redis benchmark. Each trial (one measured run of one
  * workload) is stored immediately. A workload that fails is dropped, and the others continue. A
- * workload's subject is the system that it runs on, and its row is its place in the report, in the
- * table of one experiment.
+ * workload's subject is the system that it runs on, its row is the line of the report that shows
+ * its result, and an experiment is one table of that report.
  */
 final class RedisLoadRunner {
   /** How long a trial's load runs before measuring begins. */

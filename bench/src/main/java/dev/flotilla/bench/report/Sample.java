@@ -55,8 +55,9 @@ public record Sample(
 
   /**
    * Returns whether the trial should be discarded because other systems used too much CPU, as
-   * during a compaction. A trial with failures is never discarded. Nor is a failover trial, in
-   * which the measured servers are themselves counted in {@code idleCores}.
+   * during a compaction. A trial with failures is never discarded. Nor is a failover trial: it only
+   * times the recovery from a killed leader and names no processes as the measured ones, so {@code
+   * idleCores} includes its own servers.
    */
   public boolean wasDisturbed() {
     return idleCores > MAX_IDLE_CORES && failures == 0 && experiment != Experiment.FAILOVER;

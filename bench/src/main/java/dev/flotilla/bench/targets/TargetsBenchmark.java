@@ -169,7 +169,7 @@ public final class TargetsBenchmark extends Benchmark {
       programs.put("RheaKV", CompetitorServers.Java.RHEAKV);
     }
     if (isChosen(Part.KUBERNETES)) {
-      // Only the version is queried, so the starter needs no store address or port offset.
+      // The program is only asked for its version here, so it needs no etcd address or port offset.
       programs.put("kube-apiserver", new KubernetesStarter(workspace.kubeApiServer(), "", 0));
     }
     return programs;

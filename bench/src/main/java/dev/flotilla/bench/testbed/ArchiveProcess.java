@@ -58,8 +58,9 @@ public record ArchiveProcess(
     Files.readAllLines(processes.logFile(NAME)).stream()
         .filter(line -> line.contains("gap") || line.contains("failed"))
         .forEach(line -> testbed.log.print("%s", line));
-    // The nodes retain their logs in case the service restarts. A one-off backup to the same
-    // directory takes the service's place, and so ends that retention.
+    // The nodes do not compact log entries that the service has yet to archive, in case it
+    // restarts. A one-off backup to the same directory replaces the service as that directory's
+    // writer, which lets them compact again.
     cluster.processes.run(
         "backup",
         testbed.command(cluster, "backup", "create", target.toString()),

@@ -64,7 +64,7 @@ record MongoStarter(String mongod) implements ServerStarter {
         command(Path.of(mongod).resolveSibling("mongos").toString(), addresses.getFirst());
     router.add("--configdb=" + REPLICA_SETS.getFirst() + "/" + addresses.get(1));
     pids.add(processes.start("router", router, Map.of()).pid());
-    // The empty string is the cluster id.
+    // The empty string means that the system has no cluster id.
     return new Servers("", addresses, pids);
   }
 

@@ -48,8 +48,8 @@ final class ExchangeStream {
   private boolean closed;
 
   /**
-   * Creates the channel. {@link #start} is a separate step, because the owner must have stored this
-   * stream before the first callback.
+   * Creates the channel. {@link #start} is a separate step, so that the listener can store a
+   * reference to this stream before its first callback.
    */
   ExchangeStream(Network network, NodeAddress address, EventLoop loop, Listener listener) {
     this.loop = loop;

@@ -50,7 +50,7 @@ import org.slf4j.LoggerFactory;
  *   <li>deadline passed: TIMEOUT; UNKNOWN for a command that was sent, otherwise NOT_APPLIED.
  * </ul>
  *
- * <p>The caller limits the requests in flight, so this class does not.
+ * <p>The queue of unsent requests is unbounded.
  *
  * <p>The client connects when there is a request to send. One event loop owns all state; submitting
  * threads only enqueue and wake it once per batch. Callbacks run on that loop, or on the submitting
@@ -106,14 +106,18 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       return new Options(clusterId, TxnLimits.MAX_STEP_BYTES, 200, Integer.MAX_VALUE, 0);
     }
 
-    /** Returns options for the control plane, whose commands are marked as coming from a node. */
+    /**
+     * Returns options for a node that sends privileged commands, such as the steps of a slot
+     * migration.
+     */
     public Options forControl() {
       return new Options(
           clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, true, true);
     }
 
     /**
-     * Returns options for a balancer or a node, whose requests are not counted as an application's.
+     * Returns options for a balancer or a node. Nodes omit its requests from their statistics of
+     * direct application traffic.
      */
     public Options forInternal() {
       return new Options(

@@ -6,15 +6,17 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A Lamport-style clock that issues ballots, the timestamps that order transactions for wait-die
- * deadlock prevention. Each transaction coordinator has one such clock. The clock counts
- * microseconds, and jumps ahead to every ballot seen in a lock or a fence (the ballot up to which a
- * slot rejects commits). Coordinators that compete for keys thus agree on which transaction is
- * older, without using the time of day. Correctness does not depend on the clock. Thread-safe.
+ * deadlock prevention. Each transaction coordinator has one such clock. When a transaction is
+ * aborted, its ballot becomes a slot's fence, up to which the slot rejects late commits. The clock
+ * counts microseconds, and jumps ahead to every ballot seen in a fence or in another transaction's
+ * lock. Coordinators that compete for keys thus agree on which transaction is older, without using
+ * the time of day. Correctness does not depend on the clock. Thread-safe.
  */
 final class Ballots {
   /**
    * The highest ballot that the clock adopts. Elapsed time alone never reaches this value, and
-   * adopting higher ballots could push the fences of all slots to their maximum.
+   * adopting higher ballots could, through later aborts, raise every slot's fence to the maximum,
+   * above which no retry could get.
    */
   private static final long MAX_ADOPTED = TxnLimits.MAX_BALLOT / 2;
 

@@ -15,10 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * The two-phase commit coordinator of one client or balancer. Applies admission control and holds
- * the state that the {@link TxnCall}s (one per running transaction) share. A transaction counts
- * against the limits until its locks are resolved, which happens after its caller has the response.
- * Thread-safe.
+ * The two-phase commit coordinator of one client or balancer. Limits the number and total size of
+ * open transactions, and holds the components that the {@link TxnCall}s (one per transaction)
+ * share. A transaction stays open until its locks are released, which happens after its response is
+ * returned. Thread-safe.
  */
 public final class Coordinator implements TxnService {
   /**
@@ -116,9 +116,10 @@ public final class Coordinator implements TxnService {
   }
 
   /**
-   * Releases a caller's reservations, the advisory locks ("claims" on the wire) that keep an
-   * optimistic transaction from starving. The plan has one part per group, and each group is sent
-   * an empty snapshot read. The responses are ignored, because reservations soon expire anyway.
+   * Releases the reservations of an optimistic transaction: advisory locks ("claims" on the wire)
+   * that keep it from starving. Each group with a part of the plan is sent a read of no keys, whose
+   * {@code endsClaims} flag requests the release. The responses are ignored, because reservations
+   * soon expire anyway.
    */
   private CompletableFuture<KvAnswer> releaseReservations(TxnPlan plan, long timeoutNanos) {
     Snapshot.Builder end = plan.withReservation(Snapshot.newBuilder().setEndsClaims(true));

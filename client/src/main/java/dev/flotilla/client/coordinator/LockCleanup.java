@@ -22,10 +22,11 @@ import java.util.function.Function;
 import java.util.function.ToIntFunction;
 
 /**
- * Sends the clean-up steps (requests) of a two-phase commit attempt to the current owners of their
- * slots. Items that a group rejects are regrouped by the newest slot table and retried.
- * Thread-safe. Futures always complete normally, by the timeout or shortly after, with whether
- * every owner has confirmed.
+ * Sends the clean-up steps (requests) of a two-phase commit attempt to the Raft groups that
+ * currently own the affected slots (the owners). A step lists items: locks to release, or commit
+ * decisions to delete. Items that a group rejects are regrouped by the newest slot table and
+ * retried. Thread-safe. Futures always complete normally, by the timeout or shortly after, with
+ * whether every owner has confirmed.
  *
  * @param router sends a step to the leader of the group that owns its slot
  */

@@ -20,8 +20,9 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A multi-key read that is atomic within each group but not across groups ("loose" on the wire).
  * Each round sends one step (request) per group. Only a group that rejects its share of the keys is
- * retried, so a contended key does not cause the other groups to be read twice. The read may
- * reserve its keys (an advisory hold that makes younger writers yield, "claim" on the wire).
+ * retried, so a contended key does not cause the other groups to be read twice. A read that
+ * precedes a write may reserve its keys. A reservation is an advisory lock, to which transactions
+ * that began later yield.
  *
  * <p>Each round begins after all responses of the previous round, so the fields need no lock.
  */
@@ -47,8 +48,8 @@ final class PerGroupRead {
   /**
    * Creates a read.
    *
-   * @param mayLock whether to give up on keys that stay locked, so that the caller falls back to a
-   *     locking read
+   * @param mayLock whether to give up on keys that stay locked, in which case {@link #run} returns
+   *     empty, and the keys must be read with locks
    */
   PerGroupRead(StepRouter router, TxnPlan plan, TxnDeadline deadline, boolean mayLock) {
     this.router = router;
@@ -79,7 +80,8 @@ final class PerGroupRead {
 
   private CompletableFuture<GroupAnswer> send(PendingRead unread) {
     TxnPart part = unread.part;
-    // With awaitsTurn, the group rejects the read while another reservation has priority on a key.
+    // With awaitsTurn, the group rejects the read while another transaction's reservation has
+    // priority on a key.
     Snapshot.Builder read =
         Snapshot.newBuilder()
             .setPart(part.message().setMaxValueBytes(unread.valueBytes))

@@ -63,8 +63,8 @@ final class SnapshotCall {
   }
 
   /**
-   * Returns the limit on value bytes to try first. Most responses are small, and nodes serve few
-   * requests for large ones at a time.
+   * Returns the limit on value bytes to try first; a read that exceeds it is repeated with {@code
+   * limit}. Most responses are small, and nodes serve few requests for large ones at a time.
    */
   static int initialValueLimit(List<Command> reads, int limit) {
     long subRecords = 0;
@@ -124,12 +124,13 @@ final class SnapshotCall {
             .setPart(part.message().setMaxValueBytes(valueBytes))
             .setStampsOnly(stampsOnly);
     if (!stampsOnly) {
-      // A caller that reads in order to write may reserve the keys in the first round. A
-      // reservation is an advisory lock that keeps other writers from starving the caller.
+      // A client that will write the keys back may reserve them in the first round. A reservation
+      // is an advisory lock that keeps other writers from making that write conflict again and
+      // again.
       plan.withReservation(snapshot);
     }
-    // A response also counts as large if it has more results than a group would store to
-    // deduplicate a transaction's retries. positions() has one index per operation.
+    // Large responses use a separate connection, so that they delay no other requests. Many results
+    // make a response large even without values. positions() has one index per operation.
     boolean largeResponse =
         part.positions().size() > TxnLimits.MAX_STORED_RESULTS
             || (!stampsOnly && valueBytes > KvRequest.SMALL_RESPONSE_BYTES);

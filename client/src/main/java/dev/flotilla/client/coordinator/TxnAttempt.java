@@ -237,8 +237,9 @@ final class TxnAttempt {
           if (answer instanceof StepAnswer step) {
             return onCommitted(step);
           }
-          // If the caller wants to await the outcome, restart the timeout and resend the Commit.
-          // All copies have the same sequence number, so at most one takes effect.
+          // If the transaction is set to keep waiting until its outcome is known, restart the
+          // timeout and resend the Commit. All copies have the same sequence number, so at most one
+          // takes effect.
           return inDoubt && deadline.extendWhileInDoubt()
               ? waitOrGiveUp(true, (Failed) answer, this::commit)
               : end((Failed) answer);

@@ -66,8 +66,8 @@ final class TxnCall {
   private TxnPath path = TxnPath.SNAPSHOT;
 
   /**
-   * The wait-die timestamp of the next attempt. It must exceed any fence, the ballot up to which a
-   * slot rejects commits.
+   * The wait-die timestamp of the next attempt. The timestamp must exceed the primary slot's fence:
+   * the highest ballot aborted there, up to which that slot rejects commits.
    */
   private long ballot;
 
@@ -119,8 +119,8 @@ final class TxnCall {
   }
 
   /**
-   * Starts an attempt. If the plan is queued, first waits for this router's other transactions on
-   * the same keys.
+   * Starts an attempt. If the transaction's options request queueing, first waits for this router's
+   * other transactions on the same keys.
    */
   private void enqueue() {
     List<TxnPart> parts = plan.parts(router.slots());
@@ -176,9 +176,9 @@ final class TxnCall {
             .setRandom(parts.size() == 1 ? 0 : coordinator.random.nextLong())
             .setAnchorSlot(plan.primarySlot())
             .build();
-    // A reservation ("claim" on the wire) is an advisory hold on contended keys. A group rejects a
-    // request that conflicts with an older reservation before it checks for a duplicate, which
-    // would hide a stored result. A possible retry therefore carries no reservation.
+    // A reservation ("claim" on the wire) gives an older transaction priority on contended keys. A
+    // group checks reservations before it deduplicates, so it could reject the retry of a
+    // transaction that has already committed. A possible retry therefore carries no reservation.
     Claim reservation = inDoubt || hasCallerIdentity ? null : plan.writeReservation();
     TxnAttempt attempt =
         new TxnAttempt(coordinator, plan, identity, deadline, id, parts, reservation);

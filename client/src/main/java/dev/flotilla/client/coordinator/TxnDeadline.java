@@ -59,8 +59,8 @@ final class TxnDeadline {
   }
 
   /**
-   * Attributes the time until now to the given phase of the request's latency breakdown, which the
-   * caller's retry policy collects.
+   * Reports to the retry policy, for latency statistics, that the transaction has waited until now
+   * in the given phase.
    */
   void recordWait(LatencyPhase phase) {
     retryPolicy.onWait(phase, rejectingGroup, startNanos, router.now());
@@ -75,8 +75,8 @@ final class TxnDeadline {
   }
 
   /**
-   * Marks the Commit as in doubt. If the caller wants to wait for the outcome, restarts the timeout
-   * and returns true.
+   * Marks the Commit as in doubt. If the retry policy asks to wait for the outcome, restarts the
+   * timeout and returns true.
    */
   boolean extendWhileInDoubt() {
     inDoubt = true;
@@ -88,8 +88,8 @@ final class TxnDeadline {
   }
 
   /**
-   * Returns whether to retry. While no Commit is in doubt (the argument {@code false}), the
-   * caller's policy decides. After that, only the deadline ends the retries.
+   * Returns whether to retry. While no Commit is in doubt (the argument {@code false}), the retry
+   * policy decides. After that, only the deadline ends the retries.
    */
   boolean mayRetry() {
     return inDoubt || retryPolicy.mayRetry(false);
@@ -106,7 +106,10 @@ final class TxnDeadline {
             group, 0, KvAnswer.FailureCode.TIMEOUT, "no time was left for the next step"));
   }
 
-  /** Returns how much longer the transaction may wait for a key. */
+  /**
+   * Returns how much longer the transaction may wait before it retries a rejected step, such as one
+   * that found a key locked.
+   */
   long maxWaitNanos() {
     // An attempt just before the deadline would time out, turning a definite failure into an
     // unknown outcome.

@@ -12,8 +12,8 @@ import java.util.zip.CRC32C;
  * A 32-bit hash of a whole transaction, by which the server's deduplication distinguishes a retry
  * from a different request with the same sequence number. All clients and balancers must compute
  * the same hash, so this is a fixed format: the CRC-32C of each operation's kind and encoded
- * fields, in field-number order. An empty field counts as absent, because callers differ in whether
- * they send an empty condition.
+ * fields, in field-number order. An empty field counts as absent, because an unconditional write
+ * may be encoded with an empty condition or without one.
  */
 final class TxnFingerprint {
   private TxnFingerprint() {}

@@ -10,8 +10,8 @@ import org.jspecify.annotations.Nullable;
  * The sequence number and fingerprint (a hash of the operations) that a transaction sends with each
  * attempt's Commit request, so that a retry session (a client session for deduplication) recognises
  * retries. The router, which sends requests to the groups' leaders, allocates a number only at the
- * first Commit, because a session retains all results above its lowest outstanding number. Only one
- * thread at a time may use an instance.
+ * first Commit, because until that number is released, the group must keep the session's results
+ * for all higher numbers. Only one thread at a time may use an instance.
  */
 final class TxnIdentity {
   private final StepRouter router;

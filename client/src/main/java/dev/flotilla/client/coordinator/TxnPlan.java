@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * groups own its slots. The primary key is the first key, whose group stores the commit decision. A
  * part is one group's share of the operations, and a step is one request to a group. The router is
  * the component of a client or balancer that sends the steps to the groups' leaders. A reservation
- * ("claim" on the wire) is an advisory hold on contended keys that makes younger writers yield to
- * an older one.
+ * ("claim" on the wire) is an advisory lock on contended keys, to which transactions that began
+ * later yield.
  */
 final class TxnPlan {
   private final List<Command> ops;
@@ -58,8 +58,7 @@ final class TxnPlan {
     mode = txn.mode();
     reservation = txn.reservation();
     valueLimit = txn.valueLimit();
-    // A response may be large because of its values, or because it has more results than a group
-    // stores for deduplicating retries.
+    // Many results make a response large even without values.
     largeAnswer = txn.largeAnswer() || ops.size() > TxnLimits.MAX_STORED_RESULTS;
   }
 
@@ -136,7 +135,8 @@ final class TxnPlan {
     }
     // A full storage quota still admits a transaction that deletes an existing key, so the group
     // must know whether the deletes are all in its own part. This applies only to queued
-    // transactions, because the others may combine the operations of several callers.
+    // transactions. The others may combine the operations of several clients, and one client's
+    // delete must not admit another's writes.
     int deletes = isQueued() && level >= Levels.V0_5 ? countDeletes(ops) : 0;
     if (deletes == 0) {
       return message;

@@ -50,8 +50,9 @@ final class TxnResults {
   }
 
   /**
-   * Returns a failure for the first operation at which the values exceed the size limit, or null if
-   * they fit. The total is checked here because a group sees only its own part.
+   * Returns a failure for the first operation at which the returned values add up to more than one
+   * response may hold, or null if they fit. The total is checked here because a group sees only its
+   * own part.
    */
   @Nullable CommandResult sizeLimitFailure() {
     long bytes = 0;
@@ -109,7 +110,8 @@ final class TxnResults {
     if (!primary.isOk()) {
       return failureAnswer(primary);
     }
-    // A deduplicated retry has no results if the primary stored only the outcome.
+    // The primary answers a repeated commit from a stored response, which may record only the
+    // outcome, without the operations' results.
     if (result.getResultsOmitted()) {
       return new KvAnswer.Committed(primary.group(), primary.term(), List.of());
     }

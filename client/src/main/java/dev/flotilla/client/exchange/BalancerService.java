@@ -138,10 +138,10 @@ public final class BalancerService implements KvService, MvccService {
   }
 
   /**
-   * Checks a group's availability with a small linearizable read (of its oldest and newest
-   * revision), and reports success as an empty write result. The read needs a quorum just as a
-   * no-op write does, but does not require the user to have the monitoring privilege ({@code
-   * observe}).
+   * Executes a write probe, a request for a no-op write that tests a group's availability.
+   * Balancers allow that write only to users with the monitoring privilege. This method therefore
+   * sends a small linearizable read, which also needs a quorum, and reports success as an empty
+   * write result.
    */
   private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
     return execute(
@@ -234,8 +234,8 @@ public final class BalancerService implements KvService, MvccService {
   /**
    * Starts a watch on sharded keys.
    *
-   * @param awaited a position to report as soon as it is reached, or null; see {@link
-   *     KeyWatch#reportAt}
+   * @param awaited a position (one log index per group) on reaching which the watch immediately
+   *     reports its progress to the listener, or null
    */
   public RemoteWatch watch(
       KeyInterval keys,

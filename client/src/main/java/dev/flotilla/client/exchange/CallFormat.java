@@ -69,8 +69,8 @@ public final class CallFormat {
             case GET -> call.setGet(read.key()).setConsistency(consistency(read.consistency()));
             default -> throw unsupported(request);
           };
-      // A scan with slots lists them one after another instead of in key order. knowsTypes declares
-      // that this client handles Redis collections as well as strings.
+      // A scan that names slots returns their keys slot by slot instead of in key order. knowsTypes
+      // declares that this client handles Redis collections as well as strings.
       case KvRequest.Scan scan ->
           call.setScan(
               (scan.slots() == null

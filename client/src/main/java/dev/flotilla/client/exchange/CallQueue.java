@@ -29,8 +29,8 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class CallQueue {
   /**
-   * The number of results that a group retains per client, and so the number of later commands that
-   * may overtake a command.
+   * The number of a client's latest results that a group retains for deduplication. No more
+   * commands may overtake an unanswered one, or its retry would find no result.
    */
   private static final int SESSION_WINDOW = 1_024;
 
@@ -51,8 +51,8 @@ final class CallQueue {
   enum Mode {
     BATCHES(4, CallFormat.MAX_CALLS),
     /**
-     * Sends each call in a separate request, because a long poll must not delay other calls. The
-     * caller handles retries.
+     * Sends each call in a separate request, because a long poll must not delay other calls. A
+     * failure that the balancer reports for a call completes that call, and is not retried here.
      */
     LONG_POLLS(1_024, 1);
 

@@ -27,7 +27,10 @@ final class PendingCall {
    */
   @Nullable CallerIdentity identity;
 
-  /** Whether the {@link CallQueue} assigned the sequence number, rather than the caller. */
+  /**
+   * Whether the sequence number was assigned by the {@link CallQueue}, which sends this call and
+   * releases the number afterwards, rather than passed to the constructor.
+   */
   boolean numberedByQueue;
 
   boolean inFlight;

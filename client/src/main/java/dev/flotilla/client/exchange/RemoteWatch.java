@@ -110,7 +110,10 @@ public final class RemoteWatch {
     }
   }
 
-  /** Waits until the listener is ready. Returns false if the listener wants no more events. */
+  /**
+   * Waits until the listener can accept more changes. Returns false if the listener wants no more
+   * events.
+   */
   private boolean awaitListener() throws InterruptedException {
     resumed.drainPermits();
     while (!listener.isReady() && listener.mayContinue()) {

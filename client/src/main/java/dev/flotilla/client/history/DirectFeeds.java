@@ -24,8 +24,8 @@ public record DirectFeeds(
   @Override
   public Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read groupState, Subscriber subscriber) {
-    // Read from revision "from", on a replica that is at least as current as the one that sent
-    // groupState (the group's oldest and newest revision).
+    // groupState is a replica's earlier report of the group's range of revisions. Read from
+    // revision "from", on a replica that is at least as current as that one.
     Poller poller =
         new Poller(
             new HistoryReader(service, group, options, filter),

@@ -4,8 +4,8 @@ import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 
 /**
- * A server-side filter on the watch events of a group that owns slots. The marker events that
- * announce slots arriving from another group pass every filter.
+ * A server-side filter on the watch events of a group that owns slots. When slots migrate to the
+ * group, it announces them to watchers with a special event, which passes every filter.
  *
  * @param omitTypes a mask with the bit {@code 1 << number} set for each omitted {@link ValueType}
  * @param withNotes whether to add events for expiry changes and for notes (opaque bytes that a

@@ -31,8 +31,8 @@ public interface Feeds {
     /**
      * Receives the next events.
      *
-     * @param events the events of whole log entries, in order and not empty, including all marker
-     *     events that announce slots arriving from another group
+     * @param events the events of whole log entries, in order and not empty, including the marker
+     *     event that the group records whenever slots migrate to it, whatever the key range
      * @param next the first log index that the events do not cover
      */
     void onEvents(List<Event> events, long next);

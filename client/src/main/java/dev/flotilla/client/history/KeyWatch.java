@@ -325,8 +325,8 @@ public final class KeyWatch {
     }
 
     void subscribe(MvccAnswer.Read groupState) {
-      // The old subscription closes last, so that the group's change feed has a subscriber
-      // throughout.
+      // Close the old subscription last, so that the group's stream of events is never without a
+      // subscriber.
       Feeds.Subscription old = subscription;
       state = groupState;
       subscription =

@@ -90,8 +90,9 @@ public final class KeyWatches implements AutoCloseable {
 
   /**
    * Queries all groups for their log positions; see {@link #positionOf}. The returned round repeats
-   * its queries until the responses are consistent with one slot table, because a watch that began
-   * before a migration in the source group and after it in the destination would skip changes.
+   * its queries until the responses are consistent with one slot table, because a watch would skip
+   * changes if its position in a slot's old group preceded the slot's migration, and its position
+   * in the new group followed it.
    *
    * @param retryFailures whether to retry a group that does not respond, instead of ending the
    *     round
@@ -156,7 +157,8 @@ public final class KeyWatches implements AutoCloseable {
   public static WatchPosition positionOf(EpochRound.Result<MvccAnswer> round) {
     SortedMap<Integer, Long> entries = new TreeMap<>();
     SlotTable slots = round.layout().slots();
-    // The frozen index is where a group last stopped writing to slots that then migrated away.
+    // A removed group has no changes after its frozen index, at which it stopped writing to the
+    // last slots that migrated away. The loop below overwrites the entries of existing groups.
     slots.groupEpochs().keySet().forEach(group -> entries.put(group, slots.frozenIndex(group) + 1));
     for (int group : round.layout().kvGroups()) {
       entries.put(

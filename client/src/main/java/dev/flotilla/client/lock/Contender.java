@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state machine of one attempt to acquire a lock by etcd's recipe: each contender writes a key
- * with its lease, and the oldest key holds the lock. The caller performs {@link #step} and reports
- * the result; after a failure it performs the same step again. Not thread-safe.
+ * with its lease, and the oldest key holds the lock. This class does no I/O: its user sends the
+ * request that {@link #step} returns, and reports the result; after a failure it performs the same
+ * step again. Not thread-safe.
  *
  * <p>An attempt that gives up removes its key. But a client that lost its connection may have tried
  * again with the same lease, and so with the same key. Therefore an attempt that finds its key
@@ -24,8 +25,8 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Contender {
   /**
-   * The page size of a scan, which is below the 16 KiB above which a balancer must first reserve
-   * memory for the response.
+   * The page size of a scan. It is below 16 KiB, because a larger response would have to wait for a
+   * share of the balancer's memory budget.
    */
   private static final int PAGE_BYTES = 12 << 10;
 

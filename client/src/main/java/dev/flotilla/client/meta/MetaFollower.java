@@ -30,8 +30,9 @@ import java.util.function.Supplier;
 
 /**
  * Keeps a local copy of the keys with a prefix in the metadata group (the Raft group that stores
- * the cluster's configuration), by reading them once and then applying changes from the history
- * (list and watch). Any replica can serve both steps, so this works without a quorum.
+ * the cluster's configuration), by reading them once and then long-polling the group's history of
+ * changes, as with etcd's list and watch. Any replica can serve both steps, so this works without a
+ * quorum.
  */
 public final class MetaFollower implements AutoCloseable {
   private static final long FIRST_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -107,7 +108,8 @@ public final class MetaFollower implements AutoCloseable {
   private void readAll(RangePages pages, RangeRequest page) {
     Query query = Query.newBuilder().setRange(page).build();
     Consistency consistency = anyReplica ? Consistency.STALE : Consistency.LINEARIZABLE;
-    // A stale read waits for the highest log index seen. The last argument allows a large response.
+    // A replica serves a stale read only once it has applied the highest log index seen here, so
+    // that the copy never goes back in time. The last argument allows a large response.
     MvccRequest read =
         new MvccRequest.Read(group, query, consistency, anyReplica ? cursor.index() : 0, true);
     send(
@@ -201,8 +203,7 @@ public final class MetaFollower implements AutoCloseable {
                       }
                     }))
             .exceptionally(failure -> {
-              // The listener may have missed a copy, and no later change may come, so reread all
-              // keys.
+              // onCopy may have missed an update, and no later change may come, so reread all keys.
               cursor = cursor.at(0);
               retry();
               return null;

@@ -22,8 +22,8 @@ import org.jspecify.annotations.Nullable;
  * bootstrap and is authoritative from then on. Its keys are:
  *
  * <ul>
- *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and the table's
- *       epoch.
+ *   <li>{@code layout/slots}: a {@code ClusterLayout} with the group of each slot, and the version
+ *       (epoch) of that assignment.
  *   <li>{@code layout/groups/ID}: a {@code GroupLayout}. The group's leader updates its members.
  *       The key exists as long as the group does.
  *   <li>{@code layout/level}: a {@code ClusterLevel} with the feature level (the cluster-wide

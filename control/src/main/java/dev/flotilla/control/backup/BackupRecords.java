@@ -194,8 +194,8 @@ public final class BackupRecords {
     ArchiveProgress.Builder progress =
         (request.hasProgress() ? request.getProgress() : known).toBuilder();
     if (!holdsLease && !request.hasProgress()) {
-      // The previous writer may have lost the log entries that it had spooled to its local disk, so
-      // the archived log index of each group is reset.
+      // A writer buffers log entries on its local disk before it uploads them, and already reports
+      // them as archived. A new writer may lack that buffer, so reset each group's archived index.
       progress.clearArchived();
     }
     // A timestamp of 0 means unchanged. Any other value is accepted, even an older one, because the

@@ -3,12 +3,13 @@
  * consistent cuts (one log position per group) by briefly blocking writes, and decides who may
  * write to each target (backup storage location).
  *
- * <p>Each step of a transaction waits for the responses to the previous steps. A cut that contains
- * a transaction's commit therefore also contains all its locks, so a restore can complete the
- * transaction.
+ * <p>A two-phase commit records its commit only after all groups have confirmed its locks. A cut
+ * that contains a transaction's commit therefore also contains all its locks, so a restore can
+ * complete the transaction.
  *
- * <p>If the coordinator fails during a cut, writes stay blocked until a timeout expires. The
- * timeout is 20 ms, or up to a second on a network where cuts with shorter timeouts have failed.
+ * <p>If the metadata group's leader fails during a cut, writes stay blocked until a timeout
+ * expires. The timeout is 20 ms, or up to a second on a network where cuts with shorter timeouts
+ * have failed.
  *
  * <h2>When a target is reported as late</h2>
  *

@@ -47,7 +47,7 @@ public record ClusterEvent(
     CHAOS,
     /** A group or a node is added or removed, or its placement weight changes. */
     TOPOLOGY,
-    /** A caller began to delete a database, a prefix or a range. */
+    /** A client began to delete a Redis database, a key prefix or a key range. */
     MASS_DELETION;
 
     /**

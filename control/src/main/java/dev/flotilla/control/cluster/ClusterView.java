@@ -41,7 +41,7 @@ import org.jspecify.annotations.Nullable;
  *     adds it
  * @param quotas the storage quotas, or empty until {@link #withQuotas} adds them
  * @param refusals the Redis commands recently rejected for exceeding a limit, or empty until {@link
- *     #withRefusals} adds those that the caller may see
+ *     #withRefusals} adds those that the requesting user may see
  * @param balancers the balancers, or empty until {@link #withBalancers} adds them
  */
 public record ClusterView(

@@ -16,8 +16,8 @@ import java.util.List;
  */
 public record GroupLocks(String group, long locks, long decisions, long oldestLockMillis) {
   /**
-   * The age at which a lock counts as stuck: twice the time within which the locks of an abandoned
-   * transaction are released.
+   * The age at which a lock counts as stuck: twice the time that the cluster normally takes to
+   * release the locks of a transaction whose coordinator has failed.
    */
   private static final long STUCK_MILLIS = 10_000;
 

@@ -63,7 +63,8 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   @Override
   public CompletableFuture<NodeAnswer> status(
       String address, StatusRequest request, Deadline deadline) {
-    // Nodes relay a balancer's persistently failing background tasks to the cluster's status.
+    // A balancer attaches its background tasks that keep failing, so that operators see them in the
+    // status that the nodes report.
     StatusRequest requestWithCaller =
         request.toBuilder()
             .setCaller(caller)

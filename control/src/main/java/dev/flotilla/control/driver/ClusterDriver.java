@@ -56,7 +56,7 @@ public final class ClusterDriver implements AutoCloseable {
   private final LongSupplier wallMillis;
   private final PlacementOptions placement;
 
-  /** Activates new groups and removes drained ones, preserving their quota counters. */
+  /** Activates new groups, and removes those that have been drained of their slots. */
   private final GroupLifecycle groups;
 
   /**
@@ -213,7 +213,8 @@ public final class ClusterDriver implements AutoCloseable {
     leaderMoves.advance(baseState, reports, nowNanos, round);
     replicaMoves.advance(baseState, reports, nowNanos, round);
     // Record the time at which a group's membership changed outside any plan, or its data size
-    // moved far from its fair share.
+    // moved far from its fair share. The planner waits for a cooldown after either before it
+    // rebalances the group.
     round.recordTimestamps(plan);
     StateChange change = round.change();
     return change.isEmpty()

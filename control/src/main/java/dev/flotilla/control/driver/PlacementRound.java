@@ -151,7 +151,8 @@ final class PlacementRound {
                 .setPoints(step.to())
                 .setGrew(step.to() > step.from())
                 .setTotalBytes(totalBytes));
-    // Slot migrations ("moves") must be enabled once, in the feature level's record.
+    // Slot migrations ("moves") are off until first needed, because they lock out clients of
+    // release 0.1. The flag is stored with the feature level.
     if (!state.slotMigrationEnabled()) {
       change.put(
           ClusterLevel.newBuilder().setLevel(state.featureLevel()).setMovesAllowed(true).build());

@@ -37,8 +37,8 @@ final class ReplicaMoves {
 
   /**
    * The transfer rate assumed for the time that a new replica gets to catch up. It is a third of
-   * the snapshot transfer rate under load, because the files are larger than the data that they
-   * hold.
+   * the snapshot transfer rate under load, because a snapshot's files are larger than the data size
+   * that the leader reports.
    */
   private static final long CATCH_UP_BYTES_PER_MILLI = 4 << 10;
 
@@ -99,8 +99,8 @@ final class ReplicaMoves {
       return false; // The group's leader will publish the new membership to the metadata group.
     }
     ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setGroup(group);
-    // A move that cannot finish must time out, or it would block the group's repairs and the
-    // restarts of its nodes.
+    // A move that cannot finish must time out. While it lasts, no other replica of the group can be
+    // replaced, and its nodes cannot be restarted.
     boolean targetUsable = reports.replicaRejectionReason(to, group).isEmpty();
     if (targetUsable) {
       targetStuckSince.remove(group);

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * new as the replica's own. A stale state therefore never deletes a voter.
  *
  * <p>A {@link GroupSpec} is a group's desired state, and a {@link GroupLayout} holds its recorded
- * membership. Below feature level (cluster-wide version) 3, the plan is empty.
+ * membership. A cluster that still uses release 0.1's formats stores no {@code GroupSpec}, so its
+ * plans are empty.
  */
 public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   /**
@@ -79,8 +80,9 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
       } else if (replica.getMembersCount() == 0
           && replica.getTerm() == 0
           && planOpen(spec, node.getNode(), node.getIncarnation()).isNew()) {
-        // The node opened this replica from its configuration file without bootstrapping it, so the
-        // replica is waiting for a leader.
+        // The node must bootstrap the group, but has already opened an empty replica because its
+        // configuration file lists the group. That replica only waits for a leader, so open it
+        // again as new.
         open.add(planOpen(spec, node.getNode(), node.getIncarnation()));
       } else if (!wanted && isRemovalCommitted(state.groups().get(group), replica)) {
         delete.add(new Delete(group, replica.getIncarnation()));

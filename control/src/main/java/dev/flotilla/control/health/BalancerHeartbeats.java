@@ -83,7 +83,8 @@ public final class BalancerHeartbeats {
   }
 
   private void send() {
-    // The sender reports on its link to each node. A "silent" link has had no recent response.
+    // There is one report on this balancer's link to each node. A "silent" link has had no recent
+    // response.
     sender.collectResponses(targets(layout.get()), settings.intervalNanos());
     unresponsiveNodes =
         sender.reports().stream().filter(LinkReport::getSilent).map(LinkReport::getNode).toList();

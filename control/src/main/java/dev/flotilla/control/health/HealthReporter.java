@@ -29,8 +29,8 @@ public final class HealthReporter {
   private static final int MAX_BALANCERS = 64;
 
   /**
-   * A node with fewer requests and fsyncs per window counts as idle. Slower fault detection is then
-   * acceptable, because no client is affected.
+   * A node with fewer requests and fsyncs per window counts as idle, and sends fewer heartbeats.
+   * Faulty links are then detected later, but no client is affected.
    */
   private static final int IDLE_OPERATIONS = 20;
 

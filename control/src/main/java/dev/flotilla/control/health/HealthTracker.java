@@ -191,8 +191,9 @@ final class HealthTracker {
 
   /**
    * Marks a node as alive. The time at which it became reachable again is kept for the period
-   * {@code rejoinRetention}, to delay giving it leaderships. The time is stored in the metadata
-   * group because the driver often moves to another node when a data centre comes back.
+   * {@code rejoinRetention}, so that the node is not made a leader right after it has come back.
+   * The time is stored in the metadata group because the driver often moves to another node when a
+   * data centre comes back.
    */
   private static void markAlive(HealthMark.Builder mark, long wallMillis, HealthSettings settings) {
     if (mark.getSilentSinceMillis() != 0) {

@@ -29,8 +29,8 @@ import java.util.function.ToDoubleFunction;
  */
 public final class Scores {
   /**
-   * The fraction of late timers at which a process counts as pausing. The pauses then distort the
-   * node's other latency metrics.
+   * A node detects pauses of its process by timers that fire late. From this fraction of late
+   * timers on, the process counts as pausing, which distorts the node's other latency metrics.
    */
   public static final double PAUSED_FRACTION_THRESHOLD = 0.3;
 

@@ -3,8 +3,8 @@ package dev.flotilla.control.load;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A key in a load report, redacted for one caller. If the caller lacks permission to read the key,
- * both forms of its name are null.
+ * A key in a load report, redacted for the user who requested the report. If that user lacks
+ * permission to read the key, both forms of its name are null.
  *
  * @param key the name as text, or null if it is redacted or not valid UTF-8
  * @param cut whether the name is truncated

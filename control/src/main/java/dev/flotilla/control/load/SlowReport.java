@@ -35,7 +35,7 @@ public record SlowReport(
    *
    * @param atMillis when the operation ended
    * @param keys the operation's first few keys
-   * @param user the user's name, or null if the caller was not authenticated
+   * @param user the user's name, or null if the client was not authenticated
    * @param partMicros the time spent in each phase, omitting phases that took none
    * @param cause the longest phase
    * @param restarts how many times the balancer retried the operation

@@ -21,9 +21,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The copy phase of a move (slot migration), which uses iterative pre-copy. Pages of records are
- * exported from the source group and imported into the target group until the backlog of changes is
- * small. The source then freezes the slots (blocks requests for them), and the last page carries
- * the seal, a digest with which the target verifies its copy. Any error fails the whole phase.
+ * exported from the source group and imported into the target group. An initial scan covers all
+ * records, and further pages carry the backlog (the records that clients have changed since) until
+ * that is small. The source then freezes the slots (blocks requests for them), and the last page
+ * carries the seal, a digest with which the target verifies its copy. Any error fails the whole
+ * phase.
  */
 final class CopyPhase {
   /** The maximum number of imports that may be in flight while the next page is exported. */
@@ -203,8 +205,9 @@ final class CopyPhase {
   private CompletableFuture<?> freeze(CompletableFuture<?> imported, long workNanos) {
     long limitNanos = workNanos + SEAL_ROUND_TRIPS * calls.wanRttNanos();
     return imported
-        // Check that the metadata group is up, and that no other driver (coordinator of moves) has
-        // committed or aborted the move.
+        // Check that the metadata group is up and the move is still undecided. That group's leader
+        // coordinates moves as the "driver", and a newer leader may have committed or aborted this
+        // one.
         .thenCompose(_ -> context.moveRecords().confirmUndecided(move))
         .thenCompose(undecided -> {
           if (!undecided || sealed.isDone()) {

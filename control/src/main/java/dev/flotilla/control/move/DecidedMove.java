@@ -20,10 +20,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Completes a move (slot migration) whose commit or abort has been recorded, like the second phase
- * of a two-phase commit. Both groups are notified, and the group that does not own the slots trims
- * (deletes) its copy. The decision is irreversible, so every step is retried until it succeeds or
- * another coordinator has finished the move.
+ * Completes a move (a migration of slots from a source group to a target group) whose commit or
+ * abort has been recorded in the metadata group, like the second phase of a two-phase commit. Both
+ * groups are notified, and the group that does not own the slots trims (deletes) its copy. The
+ * decision is irreversible, so every step is retried until it succeeds. This class runs on the
+ * metadata group's leader, and also stops if another leader has finished the move.
  */
 final class DecidedMove {
   private static final Logger LOG = LoggerFactory.getLogger(DecidedMove.class);
@@ -123,7 +124,7 @@ final class DecidedMove {
         .measureSlots(source, move.getId(), move.getSlotsList(), cursor)
         .thenCompose(result -> {
           if (isAlreadyDone(result)) {
-            // An earlier coordinator has already compared the digests.
+            // An earlier leader of the metadata group has already compared the digests.
             return completedFuture(true);
           }
           digest += calls.requireOk(source, result).getDigest();

@@ -22,8 +22,8 @@ final class MoveAttempt {
   private static final Logger LOG = LoggerFactory.getLogger(MoveAttempt.class);
 
   /**
-   * The grace period in which another driver, which may still be running, can decide a move that it
-   * started.
+   * The time that another driver gets to commit or abort a move that it started. Two drivers may
+   * run briefly after the metadata group's leader changes.
    */
   private static final long TAKEOVER_GRACE_NANOS = TimeUnit.SECONDS.toNanos(1);
 

@@ -97,7 +97,8 @@ final class MoveCalls {
       return result;
     }
     String reason = name(group) + " refused: " + result.getMessage();
-    // OVERRUN means that too many keys changed after they had been copied.
+    // Clients keep writing during the copy. OVERRUN means that the source group gave up, because
+    // too many keys changed after they had been copied.
     throw result.getStatus() == MoveStatus.MOVE_STATUS_OVERRUN
         ? MoveFailure.tooBusy(reason)
         : new MoveFailure(reason);

@@ -16,8 +16,9 @@ import java.util.concurrent.TimeUnit;
  */
 final class MovePreparation {
   /**
-   * The maximum clock skew. Depending on its direction, skew makes keys expire early at the target,
-   * or delays the handover of the slots until the target's clock catches up.
+   * The maximum clock skew. If the target's clock is ahead, keys expire early there. If it is
+   * behind, expired keys would reappear, so the target takes over the slots only once its clock has
+   * caught up.
    */
   private static final long MAX_SKEW_MILLIS = 200;
 

@@ -27,10 +27,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads and writes the records of moves (slot migrations) in the metadata group. Writes run one at
- * a time, each based on the result of the previous one, so that parallel moves do not conflict on
- * the slot table. A failed write is recomputed and retried indefinitely, because the move cannot
- * proceed without it. A move in the phase {@code WAITING} has failed and awaits its next attempt.
+ * Reads and writes the records of moves (slot migrations) in the metadata group, whose leader
+ * coordinates the moves. A move copies slots from a source group to a target group, and is then
+ * committed or aborted. Writes run one at a time, each based on the result of the previous one, so
+ * that parallel moves do not conflict on the slot table. A failed write is recomputed and retried
+ * indefinitely, because the move cannot proceed without it. A move in the phase {@code WAITING} has
+ * failed and awaits its next attempt.
  */
 final class MoveRecords {
   private static final Logger LOG = LoggerFactory.getLogger(MoveRecords.class);
@@ -203,7 +205,7 @@ final class MoveRecords {
   /**
    * Ends a committed or aborted move, and records how long it blocked requests and the measured
    * migration rate in the statistics of the whole resharding. Completes with false if another
-   * coordinator has already ended the move.
+   * leader of the metadata group has already ended the move.
    */
   CompletableFuture<Boolean> end(Move move, long pauseNanos, Optional<Pace> rate) {
     long pauseMicros = TimeUnit.NANOSECONDS.toMicros(pauseNanos);

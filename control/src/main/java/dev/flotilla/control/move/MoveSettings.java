@@ -14,10 +14,10 @@ import java.time.Duration;
  * @param deleteBatchRecords the number of records deleted per log entry, at most 1,000
  * @param firstMoveBytes the size of the first move under load; later moves grow with the measured
  *     rate
- * @param minTimePercent the minimum percentage of time that moves get under load, even if operators
- *     configure less
- * @param freezeLimit how long a first attempt may keep its slots frozen before it is aborted,
- *     unless the target has verified its copy by then
+ * @param minTimePercent the minimum percentage of time for which moves work under load, when they
+ *     pause between steps. It applies even if operators configure less
+ * @param freezeLimit how long a move may keep its slots frozen before it is aborted, unless the
+ *     receiving group has verified its copy by then. Retries may get more time
  */
 public record MoveSettings(
     int maxSlots,

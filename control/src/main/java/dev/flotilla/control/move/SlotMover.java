@@ -27,8 +27,9 @@ import org.slf4j.LoggerFactory;
 /**
  * Schedules and runs the moves (slot migrations) that bring the slot table to {@link
  * ClusterState#desiredSlots()}. The mover runs on the metadata group's leader. Each move is chosen
- * from the newest cluster state, so the desired state may change at any time. The mover stops when
- * its connections and timers stop invoking callbacks.
+ * from the newest cluster state, so the desired state may change at any time. The mover runs only
+ * in the callbacks of the dependencies passed to its constructor, and is stopped by suppressing
+ * those callbacks.
  */
 public final class SlotMover {
   private static final Logger LOG = LoggerFactory.getLogger(SlotMover.class);
@@ -53,7 +54,7 @@ public final class SlotMover {
 
   /**
    * The source groups that must not start a move, because they are backing off after a failure or
-   * their record is being deleted.
+   * the record of their failed move is being deleted from the cluster state.
    */
   private final SortedSet<Integer> suspended = new TreeSet<>();
 

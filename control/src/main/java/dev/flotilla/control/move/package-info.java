@@ -18,8 +18,8 @@
  * Freeze    source   runs once little is left. From its log index F on, requests get SLOT_MOVING
  * Seal      target   imports the last page, with F, a digest of the data and the source's time.
  *                    The target is prepared if its own digest matches
- * Decide    meta     records COMMITTED, together with the new slot table and epoch, or ABORTED
- * Activate  target   after COMMITTED: serves the slots, and adds the marker (source, F) to its
+ * Decide    meta     records COMMITTED, together with the next slot table version, or ABORTED
+ * Activate  target   after COMMITTED: serves the slots, and tells watchers (source, F) in its
  *                    change events
  * Release   source   after COMMITTED: requests for the slots get WRONG_SHARD
  * Abort     both     after ABORTED: the source serves again, and the target rejects further pages

@@ -418,7 +418,8 @@ final class GroupChanges {
 
   /**
    * Returns whether the id is taken. The nodes' replicas are checked too, because nodes may have
-   * bootstrapped a group from an edited configuration file, with slots that other groups own.
+   * bootstrapped a group that was added only to their configuration file. Such a replica claims
+   * slots that other groups own, and must not be adopted.
    */
   private boolean isUsed(int id) {
     return state.groupSpecs().containsKey(id)

@@ -38,8 +38,8 @@ final class NodeChanges {
     Names.check(node.getName());
     NodeSpec known = state.nodes().get(node.getId());
     if (known != null && known.getState() == NodeState.NODE_STATE_REMOVED) {
-      // If the node never registered, a new data directory cannot be distinguished from its old
-      // one.
+      // A removed node that never registered has no recorded incarnation, so its old data directory
+      // cannot be distinguished from a new one.
       boolean unknownDisk = known.getIncarnation() == 0;
       boolean sameDisk = unknownDisk || known.getIncarnation() == node.getIncarnation();
       if (sameDisk && known.getName().equals(node.getName())) {

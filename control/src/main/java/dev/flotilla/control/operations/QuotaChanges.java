@@ -56,10 +56,11 @@ final class QuotaChanges {
           "The cluster can still go back to 0.5, which would evict keys without a TTL too. Once all"
               + " processes are upgraded, run flotilla upgrade finalize.");
     }
-    // Replacing a quota keeps its retired counters, which are inherited from removed groups. From
-    // release 0.6 on, usage is measured in "exact sizes", which unlike the earlier measure include
-    // all Redis stream entries. An upgrade raises an older quota's limit by the bytes that this
-    // adds to its usage; replacing the quota drops that increase.
+    // The "retired" counters are the evictions and rejections in groups that have since been
+    // removed, and survive the replacement of a quota. From release 0.6 on, usage is measured in
+    // "exact sizes", which unlike the earlier measure include all Redis stream entries. An upgrade
+    // raises an older quota's limit by the bytes that this adds to its usage; replacing the quota
+    // drops that increase.
     Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
     Quota stored =
         quota.toBuilder()

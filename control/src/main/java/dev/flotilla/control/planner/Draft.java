@@ -185,7 +185,8 @@ final class Draft {
       Optional<String> blockReason) {
     PlanStep step = PlanStep.of(rule, group.id, from.id, to.id, reason, blockReason);
     steps.add(step);
-    // An empty check result means that nothing in the group's membership blocks the step.
+    // Do not count a move that the group's membership may block indefinitely. checkGroupStable
+    // returns such an obstacle, if there is one.
     if (step.isWaiting() && rule.movesReplica() && SafetyLimits.checkGroupStable(group).isEmpty()) {
       queuedMoves++;
     }

@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A Raft group in a {@link Draft}, the model of the cluster from which placement steps (replica
  * moves and leadership transfers) are planned. A step is already running, starts with this plan, or
- * waits for a safety check to pass.
+ * waits until it is safe, for example until the group's previous membership change has finished.
  */
 final class DraftGroup {
   final int id;

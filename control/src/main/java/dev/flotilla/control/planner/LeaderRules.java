@@ -42,8 +42,9 @@ final class LeaderRules {
   }
 
   /**
-   * Moves leaders off degraded and paused nodes. Clients are affected until this is done, so
-   * cooldowns, minimum uptimes and replica moves do not delay it.
+   * Moves leaders off degraded and paused nodes. Clients are affected until this is done, so it
+   * waits neither for replica moves, nor for the cooldown that follows a group's last transfer, nor
+   * for a restarted node to warm up.
    */
   void moveOffDegradedOrPaused() {
     for (DraftNode node : draft.nodes()) {
@@ -69,9 +70,9 @@ final class LeaderRules {
             .filter(node -> SafetyLimits.canLead(group, node))
             .min(bestLeaderFirst(group));
     if (target.isPresent()) {
-      // Unlike other automatic steps, a transfer to a more preferred site (lower rank) may start
-      // while many nodes are unreachable. If the transfer were blocked here, it would still count
-      // as planned, and moveToPreferredSite would skip the group.
+      // Automatic steps normally wait while many nodes are unreachable, but a transfer to a more
+      // preferred site (lower rank) does not. moveToPreferredSite makes the same exception, but
+      // skips a group for which any transfer is planned here, even a waiting one.
       Optional<String> blockReason =
           target.get().siteRank < from.siteRank
               ? limits.checkPlacementEnabled()

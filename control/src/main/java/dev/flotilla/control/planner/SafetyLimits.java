@@ -31,8 +31,8 @@ final class SafetyLimits {
   private static final long SLOW_FSYNC_MICROS = 100_000;
 
   /**
-   * The pause after a leadership transfer. It exceeds the time that a node takes to shut down after
-   * handing over its leaderships.
+   * The pause between two leadership transfers of a group. A stopping node hands over its
+   * leaderships, and must have exited before they could be moved back to it.
    */
   private static final long TRANSFER_PAUSE_MILLIS = 10_000;
 
@@ -297,8 +297,8 @@ final class SafetyLimits {
   }
 
   /**
-   * Checks that the move improves the balance even without the waiting steps, which the plan counts
-   * as done.
+   * Checks that the move improves the balance of the nodes' replica counts even if the earlier
+   * steps of the plan that are still waiting never run.
    */
   static Optional<String> checkImprovesBalance(DraftNode from, DraftNode to) {
     return from.replicaCount - to.replicaCount < 2 ? blocked("earlier steps go first") : ALLOWED;

@@ -256,8 +256,9 @@ public final class QuotaEnforcer {
    * Assigns eviction goals to the groups if the evictable keys exceed their capacity.
    *
    * @param capacity the part of the limit that is available to evictable keys
-   * @param allowance the bytes that a recount added to the limit to cover a few large Redis
-   *     streams, which must not be evicted because of their size
+   * @param allowance the bytes that a recount added to the limit. They belong to a few large Redis
+   *     streams, so with an allowance, groups evict in proportion to their key counts instead of
+   *     their bytes
    * @param sum the total size of the evictable keys
    */
   private void assignEvictionGoals(
@@ -285,8 +286,8 @@ public final class QuotaEnforcer {
                         || QuotaRules.evictableMeasure(use.getRule()) != measure))) {
       return;
     }
-    // Only the largest group may overshoot its goal by a large key. Otherwise a few large keys
-    // spread over many groups would all be evicted.
+    // Only the largest group may evict a key that takes it far below its goal (roundsUp). Otherwise
+    // a few large keys spread over many groups would all be evicted.
     int largest =
         reports.entrySet().stream()
             .max(Comparator.comparingLong(each -> each.getValue().evictableBytes(prefix)))

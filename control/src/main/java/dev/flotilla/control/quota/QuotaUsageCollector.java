@@ -65,17 +65,18 @@ public final class QuotaUsageCollector {
     }
 
     /**
-     * Returns the size of the keys without a TTL, for a quota that does not evict them. While the
-     * group is still counting its existing keys, the result preserves the quota's state: all bytes
-     * if the quota is full, otherwise 0.
+     * Returns the size of the keys without a TTL, for a quota that does not evict them. That size
+     * is unknown until the group has scanned its existing keys. Meanwhile the result is all bytes
+     * if the quota is full and otherwise 0, so that the quota neither starts nor stops rejecting
+     * writes.
      */
     long persistentBytes(ByteString prefix) {
       QuotaUse usage = usage(prefix);
       if (usage.hasVolatileBytes() && !usage.getCounting()) {
         return usage.getBytes() - usage.getVolatileBytes();
       }
-      // The rule is the group's copy of the quota, and fullMillis is how much longer it rejects
-      // writes.
+      // The rule is the group's copy of the quota, which is declared full for a limited time.
+      // fullMillis is the time that remains.
       return usage.getRule().getFullMillis() > 0 ? usage.getBytes() : 0;
     }
   }
@@ -228,9 +229,10 @@ public final class QuotaUsageCollector {
   }
 
   /**
-   * Sums the reports for one quota. Release 0.5 missed some bytes, so after an upgrade the groups
-   * count them again, and the quota then switches to these exact sizes. The allowance is the amount
-   * by which that switch has raised the quota's limit.
+   * Sums the reports for one quota. Release 0.5 did not count the entries of Redis streams with
+   * consumer groups, so after an upgrade the groups count again, and the quota then switches to
+   * these exact sizes. The allowance is the amount by which that switch has raised the quota's
+   * limit, so that the newly counted bytes do not fill the quota.
    *
    * @param recounts whether the quota is waiting for that switch
    */

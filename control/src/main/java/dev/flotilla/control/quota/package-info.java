@@ -20,8 +20,8 @@
  * QuotaRecount}). A goal is the number of bytes to keep, so a duplicated step evicts nothing extra.
  * Enforcement fails open: the full state expires after ten seconds unless it is renewed, so writes
  * continue without an enforcer. An unresponsive group's last report counts for ten seconds. After
- * that, the group can only make the sum too low, as can a group that is still counting its existing
- * keys.
+ * that, the group is left out of the sum. The sum is also too low while a group is still scanning
+ * its existing keys to initialize a new quota's usage.
  */
 @NullMarked
 package dev.flotilla.control.quota;

@@ -120,7 +120,8 @@ public final class RestartPermit {
             .setPid(process.getPid())
             .setUptimeMillis(process.getUptimeMillis())
             .build();
-    // Fail if a group's desired state, such as a planned replica move, has changed since the check.
+    // Fail if a group's desired state, such as a planned replica move, has changed since the
+    // obstacles were computed.
     StateChange change = new StateChange(state).requireNoWrites(StateKeys.GROUP_SPECS);
     return store.commit(change.put(StateKeys.RESTART_PERMIT, restart)).join().isPresent()
         ? new Answer(Optional.of(restart), List.of())

@@ -58,7 +58,8 @@ public interface ClusterSource extends AutoCloseable {
    * any replica if there is no leader or it lacks them.
    *
    * @param maxBytes the page size, at most 4 MiB
-   * @throws SourceException with {@code COMPACTED} if no reachable replica has the first entry
+   * @throws SourceException with {@code COMPACTED} if no reachable replica has the entry at {@code
+   *     fromIndex}
    */
   LogPage readLog(int group, long fromIndex, int maxBytes) throws SourceException;
 

@@ -5,8 +5,10 @@ import dev.flotilla.proto.task.Tasks;
 import java.time.Duration;
 
 /**
- * Periodically renews a backup's lease on its storage location, or its pin on a node's checkpoint.
- * A separate thread is used, so that renewals continue while the owner is blocked.
+ * Periodically renews something that a backup process would otherwise lose after a timeout: its
+ * lease (exclusive write access) on a storage location, or a checkpoint that a node keeps for it to
+ * download. A separate thread is used, so that renewals continue while the backup's thread is
+ * blocked.
  */
 final class Renewal implements AutoCloseable {
   interface Action {
@@ -19,8 +21,8 @@ final class Renewal implements AutoCloseable {
   private final PeriodicTask task = Tasks.PROCESS.named("backup-renewal");
 
   /**
-   * Starts renewing. Renewal stops if the lease or checkpoint is permanently lost, which the owner
-   * discovers on its next call.
+   * Starts renewing. Renewal stops if the lease or checkpoint is permanently lost, which the backup
+   * discovers when it next uses either.
    */
   Renewal(Duration period, Action action) {
     task.repeat(period, () -> renew(action));

@@ -11,9 +11,9 @@ import dev.flotilla.proto.source.v1.RecordReply;
 public interface WriterLease extends AutoCloseable {
 
   /**
-   * Returns the cluster's backup record as of the lease's acquisition. The record has the previous
-   * writer's newest restorable point and the generation (the id of the cluster's current history,
-   * which a restore changes).
+   * Returns the metadata group's record of backup progress as of the lease's acquisition. The
+   * record has the previous writer's newest restorable point and the generation (the id of the
+   * cluster's current history, which a restore changes).
    */
   BackupRecord record();
 
@@ -25,8 +25,9 @@ public interface WriterLease extends AutoCloseable {
   RecordReply report(ArchiveProgress progress) throws SourceException;
 
   /**
-   * Starts a new generation that descends from the given one, unless the cluster has already left
-   * it. Nodes of release 0.3 ignore the request.
+   * Starts a new generation that descends from the given one, because the cluster's history has
+   * diverged from what the target holds. Does nothing unless the given generation is still current.
+   * Nodes of release 0.3 ignore the request.
    *
    * @return the updated record
    */
@@ -42,8 +43,9 @@ public interface WriterLease extends AutoCloseable {
   void check() throws SourceException;
 
   /**
-   * Releases the lease, or lets it expire if that fails. If the last report indicated continuous
-   * log archiving, the nodes retain their logs for some minutes for the next writer.
+   * Releases the lease, or lets it expire if that fails. If the last {@link #report} indicated
+   * continuous log archiving, the nodes retain unarchived entries for some minutes, so that the
+   * next writer can continue without a gap.
    */
   @Override
   void close();

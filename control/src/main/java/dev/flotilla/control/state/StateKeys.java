@@ -30,7 +30,10 @@ public final class StateKeys {
    */
   public static final String QUOTAS = PREFIX + "quotas";
 
-  /** The maximum value size that is being rolled out to the groups, from feature level 6 on. */
+  /**
+   * A higher maximum value size that was requested, until every group has adopted it. Exists from
+   * feature level 6 on.
+   */
   public static final String PENDING_VALUE_LIMIT = PREFIX + "raise";
 
   /**
@@ -40,7 +43,8 @@ public final class StateKeys {
   public static final String GENERATION = PREFIX + "generation";
 
   /**
-   * The users and roles. The key is outside the common prefix because not every caller may read it.
+   * The users and roles. The key is outside the common prefix because not every client that reads
+   * the other records may read this one.
    */
   public static final String ACCESS = "access";
 

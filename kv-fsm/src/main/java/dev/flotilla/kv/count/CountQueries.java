@@ -49,8 +49,8 @@ public final class CountQueries {
           .build();
     }
     return result
-        // The frozen flag warns the caller that a move is handing slots over, so that neither its
-        // source nor its destination counts them.
+        // The frozen flag warns the querying balancer that a move is handing slots over, so that
+        // neither its source nor its destination counts them.
         .setFrozen(state.slotMigrations().hasSlotsInHandover())
         .setCount(count(query, nowMillis))
         .build();
@@ -100,7 +100,8 @@ public final class CountQueries {
   /** Subtracts the expired keys that are still stored. Returns false if it cannot find them all. */
   private boolean subtractExpired(DatabaseTotals totals, long nowMillis) {
     List<ExpiryIndex.DueEntry> entries = records.expiry().due(nowMillis, MAX_DUE_RECORDS + 1);
-    // Entries that expired during a move are missing from the index until they are reinserted.
+    // Keys in a moving slot must not expire, so their due entries are taken out of the index, and
+    // reinserted after the move.
     if (entries.size() > MAX_DUE_RECORDS || state.deferredExpiry().hasEntriesToReinsert()) {
       return false;
     }
@@ -118,9 +119,9 @@ public final class CountQueries {
 
   /**
    * Returns when the oldest lock that may affect the database's count was taken. A write lock may
-   * belong to an acknowledged transaction, so the caller must wait for it. A locked key that is
-   * past its expiry time is neither present nor absent until it is unlocked, so its lock is
-   * reported with time 0, which makes every caller wait.
+   * belong to an acknowledged transaction, so the querying balancer must wait for the locks that
+   * were taken before its query. A locked key that is past its expiry time is neither present nor
+   * absent until it is unlocked, so its lock is reported with time 0, which precedes every query.
    */
   private OptionalLong oldestLockMillis(int database, long nowMillis) {
     ByteString prefix = Databases.prefix(database);

@@ -100,7 +100,8 @@ public final class DatabaseCounters implements KeyListener {
     stored.replace(database, key, before, after);
     outgoing.replace(database, key, before, after);
     incoming.replace(database, key, before, after);
-    // The expiry of a key in a moving slot is counted by the group that serves the slot.
+    // A move also writes and deletes records as it copies them between groups. Those changes are
+    // not counted as expiries.
     if (before != null
         && !before.isLive(state.clockMillis())
         && !state.slotMigrations().isMoving(KeyCodec.slotOf(key))) {

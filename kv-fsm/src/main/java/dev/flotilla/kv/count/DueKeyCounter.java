@@ -38,7 +38,8 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
 
   @Override
   public void beforeChange(byte[] indexKey, boolean present) {
-    // The index entry of a key that a transaction has locked may be added or removed twice, so
+    // A key does not expire while a transaction has locked it: its index entry is removed if it
+    // becomes due, and added back on unlocking. An entry may thus be added or removed twice, so
     // count only actual changes.
     if (isCounted(indexKey) && (state.get(indexKey) != null) != present) {
       count(present ? 1 : -1, indexKey);

@@ -74,8 +74,8 @@ final class SlotSetCounter {
   }
 
   /**
-   * Scans approximately the given number of further records. All counted writes must have reached
-   * the engine.
+   * Scans approximately the given number of further records. Every write that was passed to {@link
+   * #replace} must already be stored in {@code engine}.
    *
    * @return whether the scan is complete
    */

@@ -4,8 +4,9 @@
  *
  * <p><b>The counters are derived data</b>, like an index: no command's result depends on them, and
  * they are not part of the state hash by which replicas are compared. A write updates them in
- * memory. They are stored at the end of the state machine's header record, which every commit
- * writes anyway, so they are atomic with the keys and are included in snapshots.
+ * memory. They are stored at the end of the state machine's header record, which holds the applied
+ * log position. Every commit (atomic write of applied entries to storage) rewrites that record
+ * anyway, so the counters are atomic with the keys and are included in snapshots.
  *
  * <p><b>Upgrades.</b> Releases before 0.6 ignore the end of the header, and drop it with their
  * first commit. A replica that finds keys but no counters rebuilds the counters like an online

@@ -9,8 +9,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Serves cache misses from the storage engine. Keys that are known in advance are prefetched with
- * one multi-get, which is cheaper than separate lookups. Not thread-safe.
+ * Reads records from the storage engine on behalf of the in-memory record cache in front of it.
+ * Keys that are known in advance are prefetched with one multi-get, which is cheaper than separate
+ * lookups. Not thread-safe.
  */
 final class ReadAhead {
   /** The smallest number of keys for which a multi-get pays off. */

@@ -115,8 +115,8 @@ public final class RocksDbEngine implements KvEngine {
   public void tryMultiGet(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
     checkOpen();
     try {
-      // A null value means that the key is absent, is corrupt, or was skipped because the call
-      // reached its size limit.
+      // A null value means that the key is absent, is corrupt, or was not read because the values
+      // so far exceed the size limit in multiGetOptions.
       List<byte[]> values = database.db.multiGetAsList(database.multiGetOptions, keys);
       for (int i = 0; i < keys.size(); i++) {
         if (values.get(i) != null) {
@@ -217,8 +217,8 @@ public final class RocksDbEngine implements KvEngine {
   @Override
   public Usage usage() {
     RocksDbReclaimer reclaimer = database.reclaimer;
-    // Read steps (the records visited) are counted by the cache in front of this engine, so 0 is
-    // reported.
+    // The 0 is the number of records that reads have visited, which this class does not count. A
+    // caching engine that wraps this one supplies it.
     return new Usage(
         reclaimer.diskBytes(), reclaimer.isCompactionRequested(), 0, reclaimer.writeStats());
   }

@@ -17,8 +17,9 @@ import org.rocksdb.Status;
  */
 final class RocksDbSharedIterator implements AutoCloseable {
   /**
-   * The maximum number of entries to skip. Skipping this many costs about as much as a new
-   * iterator.
+   * The maximum number of tombstones and overwritten versions that the iterator steps over to reach
+   * the next key. At this limit, {@link #scan} stops and returns where to continue. Skipping this
+   * many costs about as much as a new iterator.
    */
   static final int MAX_SKIPPED = 512;
 

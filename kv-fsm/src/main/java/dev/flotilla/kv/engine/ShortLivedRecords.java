@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The top layer of the write-back cache, which holds new records that will probably be deleted
  * within milliseconds, such as the locks of a two-phase commit. No lower layer has their keys, so a
- * delete simply removes them here, and neither the record nor a tombstone is ever written. The
- * owner must {@link #drain} the records into the lower layers before it scans or persists those
- * layers.
+ * delete simply removes them here, and neither the record nor a tombstone is ever written. {@link
+ * WriteBackEngine}, which combines the layers, must {@link #drain} the records into the lower
+ * layers before it scans or persists those layers.
  */
 final class ShortLivedRecords {
   /** Approximate overhead of an entry, here or in the layer that it is drained into. */

@@ -163,9 +163,9 @@ final class WriteBackCache {
     if (!isFrozen()) {
       return activeBytes() + bytes <= maxSegmentBytes;
     }
-    // A record may leave a gap of its own size at the buffer's end. A quarter of the buffer is
-    // reserved for short-lived records, such as locks, which the caller buffers separately and puts
-    // without this check if they survive.
+    // A record may leave a gap of its own size at the buffer's end. A quarter of the buffer stays
+    // free because WriteBackEngine, which uses this cache, keeps short-lived records such as locks
+    // elsewhere, and may later put them here without calling this method.
     return activeBytes() + bytes <= segmentBytes
         && head - frozenFrom + 2 * bytes <= buffer.length - segmentBytes;
   }

@@ -24,8 +24,9 @@ import org.jspecify.annotations.Nullable;
  * <p>A batch never splits a {@link #write}, so the engine is always in the state after some
  * complete write (H36 in docs/internals/hazards.md). Nothing is durable before {@link #flush}.
  *
- * <p>About half of the memory holds dirty records, in two segments. When the active segment is full
- * and the frozen one is still being written, the next write waits.
+ * <p>About half of the memory holds dirty records, in two segments. New writes go to the active
+ * segment, while the frozen one is written to the engine. When the active segment is full before
+ * that has ended, the next write waits.
  *
  * <p>Frequently scanned keys are kept sorted in a tree, and all others in a {@link WriteBackCache}.
  * Records that are created and deleted between two batches stay in {@link ShortLivedRecords}.
@@ -41,8 +42,9 @@ public final class WriteBackEngine implements KvEngine {
   private static final int FREED_BYTES_THRESHOLD = 1 << 20;
 
   /**
-   * The total memory divided by the limit for short-lived records. These may be drained into a full
-   * segment, so they must fit into the cache's spare capacity.
+   * The total memory divided by the limit for short-lived records. Before a scan or a batch, these
+   * records move to the active segment even if it is full, so they must fit into the cache's spare
+   * capacity.
    */
   private static final int SHORT_LIVED_DIVISOR = 16;
 
@@ -136,7 +138,8 @@ public final class WriteBackEngine implements KvEngine {
     if (!cache.putClean(key, value)) {
       releaseIfWritten();
       if (backgroundWrite == null) {
-        // A few dirty records must not prevent reads from being cached.
+        // Records that were read also go into the active segment, which is full. Write its dirty
+        // records back, however few, so that reads can be cached again.
         startBackgroundWrite();
       }
     }

@@ -120,7 +120,8 @@ public final class IntentResolution {
         records.parts().drop(slot, staged);
       } else if (root.parts() == null) {
         PendingWrite withStagedParts = new PendingWrite.Value(root.withParts(staged), List.of());
-        // A new collection adopts the staged pages. The note is the write's payload for watchers.
+        // A new collection adopts the staged pages. The note is an opaque attachment that the key's
+        // watchers receive with the write.
         entry =
             new LockRecord.Entry(
                 entry.key(), entry.expiresAtMillis(), withStagedParts, entry.note());

@@ -163,8 +163,8 @@ public final class IntentSteps {
             IntentRecord.granted(readAndPurgeExpired(slot, key)));
       }
     }
-    // Update each header's intent count, and clear its cursor (the key at which resolving the
-    // intents resumes).
+    // Update each header's intent count. After the outcome, intents are applied or dropped over
+    // several log entries; the empty key makes that work start at the first intent.
     addedBySlot.forEach((slot, added) -> {
       IntentHeader header = openHeader(slot, step);
       records.setHeader(
@@ -219,7 +219,8 @@ public final class IntentSteps {
     IntentRecord before = Objects.requireNonNull(intents.get(slot, attempt, put.getKey()));
     IntentRecord intent = before;
     if (before.stagedParts() == null) {
-      // The revision identifies the staged pages, which will be applied from page 0 on.
+      // The staged pages are stored under this revision. The 0 is the page number at which applying
+      // them to the key starts after the commit.
       intent = before.withStaged(group.revision(slot), 0);
       records.replace(KeyCodec.intent(slot, attempt, put.getKey()), before, intent);
     }

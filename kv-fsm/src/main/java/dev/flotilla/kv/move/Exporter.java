@@ -71,7 +71,11 @@ final class Exporter {
     return moveId;
   }
 
-  /** Tracks a changed record if it is in an exported slot and has already been scanned. */
+  /**
+   * Tracks a changed record if it is in an exported slot and has already been scanned.
+   *
+   * @param digestChange the record's new hash minus its old one
+   */
   void onReplaced(SlotRecord record, long digestChange) {
     byte[] key = record.key();
     if (overrun

@@ -58,8 +58,8 @@ public abstract class MovableState extends ReplicatedState {
   protected abstract long entryIndex();
 
   /**
-   * Returns the number of client requests that this replica has seen. Callers derive the group's
-   * load from it.
+   * Returns the number of client requests that this replica has seen. Moves are throttled by how
+   * fast it grows.
    */
   protected abstract long requestCount();
 
@@ -111,7 +111,10 @@ public abstract class MovableState extends ReplicatedState {
     stagedWrites().put(KeyCodec.MOVE_STATES, changed.encode());
   }
 
-  /** Returns the expiries that are postponed until their slot's move ends. */
+  /**
+   * Returns the expired keys whose removal is postponed until their slot's move ends, because
+   * removing them would make the two groups' copies of the slot differ.
+   */
   public final DeferredExpiry deferredExpiry() {
     return deferredExpiry;
   }

@@ -113,8 +113,9 @@ public final class MoveExecutor {
     if (!state.ownsAll(slots)) {
       return refused("it does not own the slots");
     }
-    // Write the cached client sessions first. They would otherwise be written at the end of the
-    // apply batch, possibly after a Trim in that batch has deleted the slots' records.
+    // Changes to client sessions, which deduplicate retries, are buffered until the end of the
+    // apply batch. Write them first, or they could reappear after a Trim in this batch has deleted
+    // the slots' records.
     sessions.flush();
     setOutgoing(MoveState.of(id, Phase.FROZEN, slots, state.entryIndex()));
     return ok();
@@ -201,7 +202,8 @@ public final class MoveExecutor {
     long digest = incoming.digest();
     byte[] highest = incoming.cursor().toByteArray();
     for (SlotRecord record : records) {
-      // The source's initial scan arrives in key order, so most records need no lookup.
+      // The source sends all records in key order, and resends those that change meanwhile. A key
+      // above all earlier ones is new here, and needs no lookup.
       boolean isNew = Arrays.compareUnsigned(record.key(), highest) > 0;
       digest += replace(record.key(), isNew ? null : state.get(record.key()), record.value());
       highest = isNew ? record.key() : highest;

@@ -52,7 +52,8 @@ public final class MoveQueries {
           case REPORT -> ok().setReport(report());
           case OP_NOT_SET -> refused("no query this version knows");
         };
-    // The caller derives the group's load from the count of client requests.
+    // The node that drives the move throttles it by the group's load, which it derives from this
+    // count of client requests.
     return result.setClockMillis(nowMillis).setRequests(state.requestCount()).build();
   }
 
@@ -133,7 +134,7 @@ public final class MoveQueries {
         size = result.addSizesBuilder().setSlot(slot);
       }
       size.setBytes(size.getBytes() + record.bytes());
-      // Only the record of a user's key counts as a key.
+      // The count is 1 for a user's key, and 0 for other records, such as client sessions.
       size.setKeys(size.getKeys() + RecordKind.of(record.key()).countedKeys());
       digest += record.digest();
     }

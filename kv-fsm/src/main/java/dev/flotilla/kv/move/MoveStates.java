@@ -39,9 +39,9 @@ public record MoveStates(MoveState outgoing, MoveState incoming) {
   /**
    * Returns whether any slot is being handed over, so that scans and counts may miss its keys.
    *
-   * <p>A fully copied incoming move counts too. Completing that move raises the group's epoch (the
-   * version of its slot assignment), but so does an outgoing move, so a new epoch does not prove
-   * that the group serves the incoming slots.
+   * <p>An incoming move that is fully copied but not yet committed here counts too. A client cannot
+   * detect that state from the version of the group's slot assignment, because an outgoing move
+   * raises that version as well.
    */
   public boolean hasSlotsInHandover() {
     return outgoing.awaitsCommitOrAbort() || incoming.awaitsCommitOrAbort();

@@ -31,9 +31,9 @@ public final class CommandFingerprint {
       fingerprint.addOperation(write);
     }
     if (command.hasCommit()) {
-      // Use the fingerprint of the whole transaction, which the sender supplies, because a Commit
-      // carries only one group's operations, which may differ between attempts. The keep field says
-      // how much of the response the session stores.
+      // A Commit carries only one group's operations, which may differ between attempts, so the
+      // transaction's coordinator supplies a fingerprint of all operations. The keep field says how
+      // much of the response the session stores.
       fingerprint.add(command.getCommit().getFingerprint()).add(command.getCommit().getKeepValue());
     }
     return (int) fingerprint.hash.getAsLong();
@@ -42,7 +42,8 @@ public final class CommandFingerprint {
   private void addOperation(Command command) {
     hash.putInt(command.getOpCase().getNumber());
     KeyOperation operation = KeyOperations.of(command);
-    // A batch skips everything but single-key writes, so other operations' fields do not matter.
+    // The operation is null unless the command is a single-key write. A batch does not execute
+    // other commands, so their fields do not matter.
     if (operation != null) {
       operation.fingerprint(command, this);
     }

@@ -22,22 +22,25 @@ public interface KeyOperation {
     return null;
   }
 
-  /** Returns the requested time to live, or 0 if there is none. The caller validates the value. */
+  /**
+   * Returns the requested time to live, or 0 if there is none. {@code OperationChecks} checks its
+   * range.
+   */
   default long ttlMillis(Command command) {
     return 0;
   }
 
   /**
-   * Returns the requested absolute expiry time, or 0 if there is none. The caller validates the
-   * value.
+   * Returns the requested absolute expiry time, or 0 if there is none. {@code OperationChecks}
+   * checks its range.
    */
   default long expiresAtMillis(Command command) {
     return 0;
   }
 
   /**
-   * Returns the size of the largest value that the command may store. The caller validates the
-   * size.
+   * Returns the size of the largest value that the command may store. {@code OperationChecks}
+   * compares it with the group's limit on value sizes.
    */
   default int maxValueBytes(Command command) {
     return metadata().valueBytes(command);

@@ -12,8 +12,8 @@ public final class KeyReads {
   private KeyReads() {}
 
   /**
-   * Returns the operation's result. The caller adds any requested parts (sub-records of the key,
-   * such as the pages of a collection).
+   * Returns the operation's result. The result does not include any pages of a Redis collection
+   * that the read requests.
    *
    * @param command a {@linkplain CommandOperation#isReadOnly read-only} operation
    */

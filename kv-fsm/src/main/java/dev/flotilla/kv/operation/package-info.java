@@ -1,7 +1,7 @@
 /**
  * The semantics of single-key operations, with one class for each family of operations. Evaluating
- * a command is a pure function that returns a write and a result, and stores nothing. The caller
- * therefore decides whether and when the write takes effect.
+ * a command is a pure function that returns a write and a result, and stores nothing. The state
+ * machine therefore decides whether and when the write takes effect.
  *
  * <p>{@link dev.flotilla.proto.operation.CommandOperation} holds the operations' metadata. To
  * deduplicate retries, client sessions store each command's fingerprint (a hash) and result, so the

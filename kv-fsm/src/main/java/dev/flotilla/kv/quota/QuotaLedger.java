@@ -58,8 +58,9 @@ public final class QuotaLedger implements KeyListener {
   private byte[] rulesRecord = NO_RULES;
 
   /**
-   * The latest time until which any quota is full. A rule declares its quota full for a limited
-   * time, which only a later update of the rules extends.
+   * The latest time until which any quota is full. The metadata group's leader sums the usage of
+   * all groups, and sends rules that declare a quota full for a limited time, which only later
+   * rules extend.
    */
   private long latestFullMillis;
 
@@ -349,10 +350,11 @@ public final class QuotaLedger implements KeyListener {
   }
 
   /**
-   * Returns the rule of the full quota against which a write must be checked. Returns null if no
-   * full quota covers the key, or if the sender has already checked the write ({@code
-   * passesQuota}). A sender may allow growth because the same request also removes something
-   * ({@code reliesOnRemoval}), which an overfull quota (at 1.5 times its limit) does not accept.
+   * Returns the rule of the full quota that may reject a write, or null if no full quota covers the
+   * key or the write is exempt. A balancer that knows that a quota is full decides itself which
+   * Redis commands to allow, and exempts their writes with {@code passesQuota}. If it allows a
+   * command to add data only because the command also removes some, it sets {@code reliesOnRemoval}
+   * too. Such a write is not exempt from an overfull quota, one at 1.5 times its limit.
    */
   public @Nullable QuotaRule fullQuotaFor(Command write, byte[] key) {
     QuotaState quota = isAnyFull() ? findCovering(key, KeyCodec.PREFIX_BYTES) : null;

@@ -108,8 +108,8 @@ public final class QuotaSteps {
     if (nextScan() == null) {
       return null;
     }
-    // The log index makes consecutive commands differ, because the leader delays a proposal that
-    // equals its previous one.
+    // The leader proposes these commands itself, and backs off if one equals the previous one. The
+    // log index makes them differ.
     CountKeys.Builder step = CountKeys.newBuilder().setAfterIndex(state.applied().index());
     return QuotaCommand.newBuilder().setCount(step).build().toByteArray();
   }

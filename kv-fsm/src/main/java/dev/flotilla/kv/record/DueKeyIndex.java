@@ -16,9 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An index of Redis hashes by the time at which they are due, meaning that they have expired fields
- * to remove ({@link FieldExpiry#dueAt}). Only a balancer can remove fields, so the group merely
- * lists these keys. The index is derived from the records, and is not part of the hash by which
- * replicas' states are compared.
+ * to remove ({@link FieldExpiry#dueAt}). The balancers implement Redis's hashes, so the group
+ * merely lists these keys, and the balancers poll that list and remove the fields. The index is
+ * derived from the records, and is not part of the hash by which replicas' states are compared.
  */
 public final class DueKeyIndex implements KeyListener {
   private static final int MAX_PAGE_ENTRIES = 128;

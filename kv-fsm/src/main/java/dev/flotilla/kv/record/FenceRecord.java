@@ -4,8 +4,9 @@ import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 
 /**
- * The per-slot record that fences off stale attempts of two-phase commits. The fence applies to
- * transactions whose commit decision is stored in the slot.
+ * The per-slot record that fences off stale attempts of two-phase commits. A stalled attempt (one
+ * try at committing) may be aborted and lose its locks, and its coordinator must then be unable to
+ * commit. The fence applies to transactions whose commit decision is stored in the slot.
  *
  * @param ballot the highest ballot (the number that orders attempts by age) that has been aborted.
  *     An attempt that holds locks needs a higher ballot to commit

@@ -17,8 +17,8 @@ import dev.flotilla.kv.state.RecordWriter;
  * @param writtenAtMillis when the first intent received its pending write, or 0 if none has
  * @param databases a bit mask of the Redis databases that the pending writes affect
  * @param intents the number of intents
- * @param cursor the key at which resolving the intents resumes, which avoids scanning the
- *     tombstones of resolved ones
+ * @param cursor the key at which the stepwise commit or rollback of the intents resumes, which
+ *     avoids scanning the tombstones of the finished ones
  */
 public record IntentHeader(
     long lockNumber,
@@ -88,7 +88,7 @@ public record IntentHeader(
 
   /**
    * Returns a copy with the given outcome. An existing outcome is kept, because a delayed request
-   * to resolve the intents may carry a different one.
+   * to commit or roll back the intents may carry a different one.
    */
   public IntentHeader withOutcome(boolean commits) {
     Outcome first = !isUndecided() ? outcome : commits ? Outcome.COMMITTED : Outcome.ABORTED;

@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
  *     that prepares in a single log entry). A queued intent only blocks new locks
  * @param keyExists whether the key had a record when the lock was granted
  * @param stagedRevision the revision that identifies the staged pages, or 0 if there are none
- * @param nextPage the staged page at which applying the intent resumes
+ * @param nextPage the number of the next staged page to move into the collection. After the commit,
+ *     the staged pages replace the old ones over several log entries
  * @param lock a lock record with a single entry and an empty key. Its number is the revision of the
  *     write, or 0 before the write is prepared
  */

@@ -67,8 +67,8 @@ public final class IntentTable {
 
   /**
    * Returns the key's intent as a lock, or null if there is none. The lock's number, which orders a
-   * slot's locks by age, is the slot's revision when the header was created. A key in a slot that
-   * the group serves has at most one intent.
+   * slot's locks by age, is the value of the slot's revision counter when the header was created. A
+   * key in a slot that the group serves has at most one intent.
    */
   public @Nullable KeyLock findLock(int slot, ByteString key) {
     for (Map.Entry<Attempt, IntentHeader> header : headers(slot).entrySet()) {

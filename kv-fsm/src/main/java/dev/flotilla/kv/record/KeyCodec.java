@@ -32,7 +32,10 @@ public final class KeyCodec {
   /** Key prefix of the index of locks and decisions. */
   public static final int TXN_INDEX = 0xFFFB;
 
-  /** Key prefix of the ordered index of the keys that intents are about to create. */
+  /**
+   * Key prefix of the ordered index of the pending keys: those that do not exist yet, but that a
+   * large transaction creates if it commits.
+   */
   public static final int PENDING_KEYS = 0xFFFA;
 
   /**
@@ -72,10 +75,10 @@ public final class KeyCodec {
 
   public static final byte[] QUOTA_RULES = RecordKeys.group(0x05);
 
-  // The following key prefixes belong to the storage quotas. The first holds their statistics and
-  // scan positions. The others hold per-slot byte counts: release 0.5's count, which misses the
-  // entries of streams with consumer groups; the exact count; and the count of only the keys with a
-  // TTL.
+  // The following key prefixes belong to the storage quotas. The first holds their statistics, and
+  // the progress of the scans that count a new quota's existing keys. The others hold per-slot byte
+  // counts: release 0.5's count, which misses the entries of streams with consumer groups; the
+  // exact count; and the count of only the keys with a TTL.
   public static final byte[] QUOTA_PROGRESS = RecordKeys.group(0x06);
   public static final byte[] QUOTA_COUNTS = RecordKeys.group(0x07);
   public static final byte[] QUOTA_EXACT_COUNTS = RecordKeys.group(0x10);

@@ -27,8 +27,8 @@ public record KeyLock(
    * cannot be reported as present, nor as absent, because the transaction may still commit with its
    * value. Otherwise only a pending write blocks, unless the lock was taken after the read began.
    *
-   * @param firstEncountered the first lock that the read encountered, or a lock with number 0 if
-   *     there was none
+   * @param firstEncountered for a retried read, the lock that first blocked it; a higher number in
+   *     that slot was taken after the read began. For a first attempt, a lock with number 0
    */
   public boolean blocksRead(SlotLock firstEncountered, long nowMillis) {
     if (isPastExpiry(nowMillis)) {

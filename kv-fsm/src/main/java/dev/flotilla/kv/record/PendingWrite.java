@@ -6,8 +6,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The combined effect of all of a transaction's operations on one key, which a lock holds until the
- * transaction commits.
+ * The combined effect of all of a transaction's operations on one key, which is stored in the key's
+ * lock record between the two phases of the commit.
  */
 public sealed interface PendingWrite {
   PendingWrite NONE = new None();
@@ -32,8 +32,8 @@ public sealed interface PendingWrite {
    * The transaction writes a new value.
    *
    * @param edits the edits of the key's parts (sub-records, such as the pages of a collection).
-   *     They are applied only when the write is stored, so that a lock is no larger than its
-   *     command
+   *     They are applied only at the commit, so that the lock record is no larger than the request
+   *     that created it
    */
   record Value(DataRecord record, List<PartEdit> edits) implements PendingWrite {
     @Override
@@ -43,8 +43,8 @@ public sealed interface PendingWrite {
   }
 
   /**
-   * The transaction changes only the expiry time. The value is not copied, so that a lock is no
-   * larger than its command.
+   * The transaction changes only the expiry time. The value is not copied, so that the lock record
+   * is no larger than the request that created it.
    */
   record Expiry(long expiresAtMillis) implements PendingWrite {
     @Override

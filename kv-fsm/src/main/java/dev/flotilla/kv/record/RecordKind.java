@@ -118,9 +118,9 @@ public enum RecordKind {
     }
 
     /**
-     * Reports pending writes as soon as they are locked, because the transaction commits in another
-     * group and this group finds out only later. The locks' number is the revision that the writes
-     * will have.
+     * Reports keys as changed as soon as they are locked for a write, so that balancers stop
+     * serving them from their caches. The transaction commits in another group, and this group
+     * finds out only later. {@code locks.number()} is the revision that the writes will have.
      */
     @Override
     void reportChangedKeys(
@@ -142,8 +142,8 @@ public enum RecordKind {
   },
 
   /**
-   * A lock on one key, with its pending write, of a transaction too large for one log entry. A key
-   * that the write will create enters the index of pending (not yet existing) keys.
+   * A lock on one key, with its pending write, of a transaction too large for one log entry. If the
+   * write will create the key, the key is entered in an index of such pending keys.
    */
   INTENT(0x31) {
     @Override
@@ -317,9 +317,9 @@ public enum RecordKind {
       byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {}
 
   /**
-   * Reports the user keys that are affected by replacing a record. {@code after} is null for a
-   * delete. Each key is reported with the revision of the last change to its value or expiry, or 0
-   * if it is deleted.
+   * Reports the user keys that balancers must drop from their read caches when a record is
+   * replaced. {@code after} is null for a delete. Each key is reported with the revision of the
+   * last change to its value or expiry, or 0 if it is deleted.
    */
   void reportChangedKeys(byte[] key, @Nullable RecordValue after, RecordStore.KeyChanges changes) {}
 

@@ -91,7 +91,10 @@ public final class RecordStore {
         : null;
   }
 
-  /** Returns the slot's fence, which keeps aborted transaction attempts from committing. */
+  /**
+   * Returns the slot's fence: the record of the newest transaction attempt that was aborted there,
+   * which keeps a delayed commit of that attempt from succeeding.
+   */
   public FenceRecord fence(int slot) {
     byte[] bytes = state.get(KeyCodec.fence(slot));
     return bytes == null ? FenceRecord.NONE : FenceRecord.parse(bytes);
@@ -136,7 +139,8 @@ public final class RecordStore {
         expiry.add(after.expiresAtMillis(), key);
       }
     }
-    // Only an intent's index entry depends on its value.
+    // Most kinds of record have an index entry for as long as they exist. An intent has one only if
+    // its write creates the key, so an update may add or remove the entry.
     if (before == null || after == null || kind == RecordKind.INTENT) {
       reindex(
           kind,

@@ -20,9 +20,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A summary may be missing, and no result depends on one. The index therefore needs no
  * cluster-wide format upgrade, and is not part of the digest. Releases before 0.5 ignore the index,
- * and may change records without updating it. Each commit therefore stores the digest for which the
- * summaries are valid. A replica that loads a state with a different digest starts a new
- * <i>generation</i> of summaries, and ignores those of earlier generations.
+ * and may change records without updating it. Each commit (atomic write of applied log entries to
+ * storage) therefore stores the digest for which the summaries are valid. A replica that loads a
+ * state with a different digest starts a new <i>generation</i> of summaries, and ignores those of
+ * earlier generations.
  */
 public final class RecordSummaries {
   /**

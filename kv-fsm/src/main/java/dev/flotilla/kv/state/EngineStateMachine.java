@@ -155,8 +155,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     try {
       state.commit(position);
     } catch (NoSpaceException e) {
-      // Nothing has reached the engine, so reload its state. The caller applies these entries
-      // again.
+      // Nothing has reached the engine, so reload its state. The node applies these entries again.
       state.discardStaged();
       expiry.load();
       failed = false;
@@ -264,8 +263,8 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
    * it.
    *
    * @param tick builds the command from the applied index, or from 0 for a future expiry.
-   *     Consecutive ticks must differ, because an identical command is proposed again only after a
-   *     delay
+   *     Consecutive ticks must differ, because the leader pauses before it proposes an identical
+   *     command again
    */
   protected final Optional<Wake> wakeForExpiry(LongFunction<byte[]> tick) {
     OptionalLong earliestMillis = expiry.earliestMillis();

@@ -7,7 +7,8 @@ package dev.flotilla.kv.state;
  *
  * <p>After a hash collision the client receives an old response, and its command has no effect.
  * That happens for one in 4 billion reused numbers. The fingerprint does not resist deliberate
- * collisions, which is why client ids are secret.
+ * collisions, so a client must keep its id secret: anyone who knows the id can store entries in its
+ * session.
  */
 public record ExecutedCommand(int fingerprint, byte[] response) {
   /**

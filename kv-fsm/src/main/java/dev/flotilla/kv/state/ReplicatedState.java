@@ -58,8 +58,9 @@ public abstract class ReplicatedState {
   protected void loadHeaderExtension(RecordReader header) {}
 
   /**
-   * Appends derived data to the header of a commit. Releases before 0.6 ignore the extension and
-   * drop it when they commit, so an extension that is present is never outdated.
+   * Appends data that can be recomputed from the records, such as key counts, to the header of a
+   * commit. Releases before 0.6 ignore the extension and drop it when they commit, so an extension
+   * that is present is never outdated.
    */
   protected void writeHeaderExtension(RecordWriter header) {}
 

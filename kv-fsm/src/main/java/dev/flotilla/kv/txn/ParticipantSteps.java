@@ -121,7 +121,7 @@ public final class ParticipantSteps {
 
   /**
    * Applies or drops the write of one key whose lock has been deleted. On commit, watchers also
-   * receive the write's note (an opaque payload).
+   * receive the note, an opaque payload that the writer may attach for them.
    */
   public void resolveKey(
       byte[] recordKey, LockRecord locks, LockRecord.Entry entry, boolean commits) {

@@ -88,8 +88,9 @@ public final class PrimarySteps {
         }
       }
     }
-    // The session's response may come from another attempt. Only this attempt's own decision
-    // commits its locks.
+    // Each retry of a transaction is a new attempt with separate locks, so the stored response may
+    // come from an earlier attempt. The locks to commit are therefore taken only from this
+    // attempt's decision.
     DecisionRecord decision = decision(commit.getAttempt());
     return decision == null ? response : response.toBuilder().addAllLocks(decision.locks()).build();
   }
@@ -111,9 +112,10 @@ public final class PrimarySteps {
     if (!response.hasFailedOp() && commit.getPreparedCount() > 0) {
       response = mergeResults(commit, response.getResultsList());
     }
-    // Each group reports the bytes that it adds to key prefixes whose storage quota is used up, and
-    // the total is checked here. A transaction that also removes a key may add bytes, unless the
-    // quota is far exceeded.
+    // The results of each group's operations state the bytes that they add to key prefixes whose
+    // storage quota is used up. Only the total counts, because another group may free as many
+    // bytes. A transaction that also removes a key may add bytes until the usage reaches 1.5 times
+    // the quota.
     if (TxnQuotaCheck.hasGrowthReports(response)) {
       response = TxnQuotaCheck.check(response, subTxn.removesKey());
     }

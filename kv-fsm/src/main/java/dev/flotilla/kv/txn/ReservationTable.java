@@ -53,7 +53,10 @@ public final class ReservationTable {
     /** Whether the batch's writes have been admitted to the Raft log since its last read. */
     boolean isCommitting;
 
-    /** The batch that was committing when this batch took a key from it, or null. */
+    /**
+     * A younger batch that was already committing when this batch took over one of its
+     * reservations, and whose write can thus no longer be rejected, or null.
+     */
     @Nullable Claim predecessor;
 
     Holder(Claim batch) {

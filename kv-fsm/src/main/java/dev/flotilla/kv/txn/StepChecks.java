@@ -160,10 +160,10 @@ public final class StepChecks {
   }
 
   /**
-   * Returns the size limit of a step. The sender opts in to the higher limit with the part's flag
-   * {@code large}, so that log entries written under the earlier (legacy) limit replay with their
-   * original results. The flag of the same name on a {@link Commit} is unrelated: it marks a
-   * transaction that spans several log entries.
+   * Returns the size limit of a step. The transaction's coordinator opts in to the higher limit
+   * with the part's flag {@code large}, so that log entries written under the earlier (legacy)
+   * limit replay with their original results. The flag of the same name on a {@link Commit} is
+   * unrelated: it marks a transaction that spans several log entries.
    */
   static int maxBytes(Part part) {
     return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.LEGACY_MAX_BYTES;

@@ -297,9 +297,10 @@ public final class SubTransaction {
   }
 
   /**
-   * Returns the rejection by a full storage quota, or null. If the client's session keeps the
-   * results, and the cluster's format version allows it, the added bytes are instead attached to
-   * the results, so that the commit step can check their sum over all groups.
+   * Returns the rejection by a full storage quota, or null. The transaction may free bytes in
+   * another group. So with {@code KEEP_RESULTS}, if the cluster's format version allows it, the
+   * added bytes are instead attached to the results, and the commit step checks their sum over all
+   * groups.
    */
   private @Nullable CommandResult checkQuotas(CommandResult.Builder results) {
     SubTransactionGrowth growth = new SubTransactionGrowth(keep == Keep.KEEP_RESULTS);
@@ -324,8 +325,8 @@ public final class SubTransaction {
   /**
    * Returns whether the evaluated transaction counts as removing a key, which allows it despite a
    * full quota. {@link Deletes} states whether the transaction's deletes are in this group or
-   * another. A write that the sender has already checked against quotas ({@code passes_quota}) does
-   * not count.
+   * another. A delete with {@code passes_quota} does not count. That flag means that a balancer has
+   * already checked the delete's Redis command against the full quota, and allowed it.
    */
   boolean removesKey() {
     if (part.getDeletes() != Deletes.DELETES_HERE) {

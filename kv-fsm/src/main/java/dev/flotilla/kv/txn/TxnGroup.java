@@ -33,7 +33,10 @@ public interface TxnGroup {
   /** Counts a request in the load statistics. */
   void countRequest(int slot);
 
-  /** Returns the advisory key reservations that keep optimistic transactions from starving. */
+  /**
+   * Returns the keys that optimistic transactions have reserved. The leader rejects younger
+   * transactions' writes to those keys, so that a slow transaction does not starve.
+   */
   ReservationTable reservations();
 
   /** Returns the storage quotas on key prefixes, and their usage. */
@@ -50,8 +53,8 @@ public interface TxnGroup {
   void store(byte[] recordKey, KeyState before, KeyWrite write);
 
   /**
-   * Runs {@code store}, and passes the write's note (an opaque payload from the sender) to
-   * watchers.
+   * Runs {@code store}, and passes the write's note (an opaque payload that the client attached to
+   * it) to watchers.
    *
    * @param store stores the write, or does nothing if the key is unchanged
    */

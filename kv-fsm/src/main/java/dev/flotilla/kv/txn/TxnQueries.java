@@ -49,8 +49,9 @@ public final class TxnQueries {
    * versions ("stamps"), which a second round of reads validates. A "loose" read has no second
    * round, and gets no versions.
    *
-   * <p>The query may also take or release "claims", advisory reservations of keys. With {@code
-   * awaits_turn}, the query fails while another transaction has priority on a key.
+   * <p>The query may also take or release "claims", advisory reservations that ask younger
+   * transactions not to write the keys. With {@code awaits_turn}, the query fails while another
+   * transaction's reservation has priority on a key.
    *
    * <p>The "owner", if set, is the reading transaction: a large one, which spans several log
    * entries and is not blocked by its own locks. {@code KEEP_NOTHING} means read-only, with no
@@ -89,8 +90,8 @@ public final class TxnQueries {
         return result.setStatus(Status.STATUS_CLAIMED).build();
       }
     }
-    // A retried read may name the lock that first blocked it, and ignore newer ones. This read
-    // names none (an empty SlotLock), so every pending write blocks it.
+    // The empty SlotLock makes every lock with a pending write block the read, even a lock that was
+    // taken after the read began.
     CommandResult conflict =
         subTxn.checkLockConflicts(lock ->
             lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis)

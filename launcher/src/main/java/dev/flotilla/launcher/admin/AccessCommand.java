@@ -109,7 +109,7 @@ public final class AccessCommand implements Callable<Integer> {
         "It needs no token: it connects to the nodes, with the admin certificate if they have TLS."
       })
   int recover(@Mixin ClusterOptions options) {
-    // False omits the replicas' state hashes from their status.
+    // False spares the replicas from computing a checksum of their data for status replies.
     try (ClusterConnection cluster = options.connect(Duration.ofSeconds(3), false)) {
       String token = AccessRecovery.newRootToken(cluster);
       options.print(

@@ -68,7 +68,7 @@ final class Reconfiguration implements AutoCloseable {
   Reconfiguration(Terminal terminal, ClusterOptions options, String group, Duration leaderTimeout) {
     this.terminal = terminal;
     this.options = options;
-    // False means that the replicas need not report state hashes.
+    // False spares the replicas from computing a checksum of their data for status replies.
     this.cluster = new ClusterConnection(options.cluster().config(), STATUS_TIMEOUT, false);
     try {
       this.config = cluster.config();

@@ -84,8 +84,8 @@ public final class UpgradeCommand implements Callable<Integer> {
         return finalizeUpgrade(cluster);
       }
       UpgradeReport report = new UpgradeReport(cluster.fetchView());
-      // Reaching release 0.6's level triggers the recount of quotas, so there is none to show
-      // before.
+      // Release 0.6 counts the usage of storage quotas differently, so reaching its level starts a
+      // recount. Before that, there is no recount to show.
       return show(
           report, report.level() >= Levels.V0_6 ? fetchQuotas(cluster, Duration.ZERO) : List.of());
     }

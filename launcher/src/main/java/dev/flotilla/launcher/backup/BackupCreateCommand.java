@@ -25,8 +25,8 @@ import picocli.CommandLine.Parameters;
  * Implements {@code flotilla backup create}, which writes one online backup to a target (a backup
  * storage location). The backup captures a consistent cut (one log position per group), and is
  * stored under the current generation (the cluster's history since it was created or last
- * restored). The command runs as a backup agent: a process that reads from the nodes, and holds the
- * target's exclusive writer session.
+ * restored). The command runs as a backup agent: a process that reads from the nodes, and opens a
+ * writer session, which keeps other agents from writing to the target.
  */
 @Command(
     name = "create",

@@ -113,8 +113,8 @@ public final class LocalCluster implements LocalNodes {
       stopGracefully(node, old.get());
     }
     SupervisorInbox inbox = new SupervisorInbox(dataDirectory, cluster.launcherPid());
-    // The supervisor polls its inbox directory for requests. The process id 0 asks it to start a
-    // new process.
+    // The supervisor polls its inbox directory for requests. A request names a running process to
+    // supervise, or has the process id 0 to ask for a new process.
     SupervisorInbox.Request start = new SupervisorInbox.Request(0, node.name());
     inbox.add(start);
     try {

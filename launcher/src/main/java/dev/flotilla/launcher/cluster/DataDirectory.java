@@ -411,8 +411,8 @@ public final class DataDirectory {
 
   /**
    * Returns the name of an unexpected directory entry, if any. Ignores the {@code known} paths,
-   * locks, temporary files, requests to the launcher, logs, and empty node or TLS directories,
-   * which may be mount points.
+   * locks, temporary files, the inbox in which other processes leave requests for the launcher,
+   * logs, and empty node or TLS directories, which may be mount points.
    */
   private Optional<String> entryOtherThan(List<Path> known) throws IOException {
     for (Path entry : contents(path)) {

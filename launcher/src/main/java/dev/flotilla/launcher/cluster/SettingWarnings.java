@@ -45,8 +45,8 @@ public final class SettingWarnings {
    * the file's replica placement settings there once, and then sets the flag {@code
    * has_file_settings}.
    *
-   * @param localNodes the nodes that the caller starts, whose directories hold a cached copy of the
-   *     recorded settings in a {@link LayoutFile}
+   * @param localNodes the nodes that are being started on this machine, whose directories hold a
+   *     cached copy of the recorded settings in a {@link LayoutFile}
    */
   public static List<String> of(ClusterConfig config, List<ClusterConfig.Node> localNodes) {
     Optional<ClusterState> recorded =

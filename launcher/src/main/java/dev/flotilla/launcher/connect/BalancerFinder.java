@@ -103,7 +103,7 @@ final class BalancerFinder {
   }
 
   private static List<BalancerSummary> fetchRegistered(ClusterOption cluster) {
-    // With false, the replicas compute no hash of their state.
+    // False spares the replicas from computing a checksum of their data for status replies.
     try (ClusterConnection nodes = new ClusterConnection(cluster.config(), META_TIMEOUT, false)) {
       // The layout (the cluster's topology) includes the feature level, the cluster-wide format
       // version. Balancers register only from release 0.6's level on.

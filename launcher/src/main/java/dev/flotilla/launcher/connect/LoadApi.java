@@ -40,8 +40,9 @@ public record LoadApi(HttpApi http) {
   }
 
   /**
-   * Parses a response. Only balancers of earlier releases return a 404, which {@code orFail}
-   * reports as an unsupported request when it is given no key.
+   * Parses a response. A 404 comes from a balancer whose release lacks the endpoint, and {@code
+   * orFail} throws that as an error. Its argument is the database key to name in the error, and
+   * these requests have none.
    */
   private static <T> T read(HttpApi.Response response, Class<T> type) {
     return TopologyApi.read(response.status() == 404 ? response.orFail("") : response, type);

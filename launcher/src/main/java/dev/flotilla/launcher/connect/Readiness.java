@@ -27,8 +27,8 @@ public record Readiness(ClusterView view, List<String> missing) {
   }
 
   /**
-   * Describes why the cluster is not ready. Unresponsive nodes are only named: the caller has just
-   * started all nodes, so the usual advice to start or recover them does not apply.
+   * Describes why the cluster is not ready. Unresponsive nodes are only named: {@code flotilla up}
+   * has just started all nodes, so the usual advice to start or recover them does not apply.
    */
   public String notReadyReason() {
     List<String> unresponsive =

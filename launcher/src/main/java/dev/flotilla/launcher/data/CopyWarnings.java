@@ -150,7 +150,8 @@ final class CopyWarnings {
         JsonNode old = Objects.requireNonNull(quotasBefore.get(prefix));
         JsonNode current = quotasAfter.getOrDefault(prefix, old);
         String quota = "the quota of " + OneLine.ofBytes(prefix.toByteArray());
-        // The imported bytes are ignored if the import skipped keys that already existed.
+        // If the import skipped keys that already existed, its byte count overstates what was
+        // stored, and is ignored.
         if (current.path("evictedKeys").asLong(0) > old.path("evictedKeys").asLong(0)
             || Math.max(report.keptExisting() == 0 ? bytes : 0, current.path("usedBytes").asLong(0))
                 > current.path("limitBytes").asLong(0)) {

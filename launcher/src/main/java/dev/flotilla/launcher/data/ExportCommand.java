@@ -162,11 +162,10 @@ public final class ExportCommand implements Callable<Integer> {
             explicitUrl == null ? RedisPortUrl.of(options, "--from") : explicitUrl,
             options::sslContext,
             options.token());
-    // The exchange is the balancer's low-level request protocol, used here for watches and direct
-    // reads.
+    // The exchange is the balancer's low-level request protocol, used here to watch and read keys.
     try (ExchangeConnection exchange = options.exchange()) {
-      // Direct reads bypass this cluster's Redis API. Use them only without --from, because that
-      // option may name another cluster's port.
+      // Direct reads use the exchange, which is faster than the Redis API. They are off with
+      // --from, because that option may name another cluster's port.
       if (explicitUrl == null) {
         redis.useDirectReads(new DirectReads(exchange));
       }

@@ -193,8 +193,8 @@ public final class ImportCommand implements Callable<Integer> {
             options::sslContext,
             options.token());
     try (ExchangeConnection exchange = options.exchange()) {
-      // Direct reads and writes bypass this cluster's Redis API. Use them only without --to,
-      // because that option may name another cluster's port.
+      // Direct reads and writes use this cluster's native protocol, which is faster than its Redis
+      // API. Use them only without --to, because that option may name another cluster's port.
       if (explicitUrl == null) {
         new CopyWarnings(options.client()).redisQuotaWarnings().forEach(terminal::printErr);
         redis.useDirectAccess(

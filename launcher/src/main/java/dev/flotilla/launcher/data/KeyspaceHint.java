@@ -22,7 +22,7 @@ final class KeyspaceHint {
 
   /**
    * Returns the hint if the key exists in the etcd keyspace. Returns empty if it does not, if the
-   * cluster has no etcd keyspace, or if the caller may not read the key there.
+   * cluster has no etcd keyspace, or if the user may not read the key there.
    */
   static Optional<String> of(HttpApi balancer, String key) {
     String first;

@@ -166,8 +166,7 @@ public final class ScanCommand implements Callable<Integer> {
       if (key.has("type")) {
         document.put("type", key.path("type").asString(""));
       }
-      // Unlike "size", "bytes" covers a whole Redis collection, including its separately stored
-      // pages.
+      // Unlike "size", "bytes" covers a whole Redis collection, including all its elements.
       if (key.has("bytes")) {
         document.put("bytes", key.path("bytes").asLong(0));
       }

@@ -47,7 +47,6 @@ import tools.jackson.databind.node.ObjectNode;
       "  echo '{\"op\":\"check\",\"key\":\"lock\",\"if_absent\":true}' | flotilla txn"
     })
 public final class TxnCommand implements Callable<Integer> {
-  /** The limit for a user's transaction, which is lower than that for internal ones. */
   private static final int MAX_OPERATIONS = TxnLimits.MAX_PUBLIC_OPS;
 
   @Mixin private ClientOptions options = new ClientOptions();

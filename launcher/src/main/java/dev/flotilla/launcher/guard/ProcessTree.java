@@ -40,9 +40,9 @@ final class ProcessTree {
   }
 
   /**
-   * Starts the command in the caller's process group, so that the command can use the terminal.
-   * This process then leaves the group, so that it is unaffected by signals to the whole group,
-   * such as Ctrl-Z.
+   * Starts the command in the process group that this process has inherited, so that the command
+   * can use the terminal. This process then leaves the group, so that it is unaffected by signals
+   * to the whole group, such as Ctrl-Z.
    */
   Process start(ProcessBuilder command) throws IOException {
     Process process = command.start();

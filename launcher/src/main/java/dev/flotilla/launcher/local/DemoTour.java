@@ -235,8 +235,8 @@ final class DemoTour {
 
   private void printStatus() {
     terminal.line();
-    // Show only the balancers in the configuration, by passing an empty list (roster) of those that
-    // have registered at runtime.
+    // Show only the balancers in the configuration. The roster, which lists those that have
+    // registered at runtime, is passed as empty and up to date (true).
     ClusterView view =
         fetchView().withBalancers(KnownBalancers.merge(BalancerRoster.EMPTY, true, config));
     terminal.line(new ClusterTable(config, view, false).text(terminal, ""));

@@ -83,8 +83,8 @@ final class ServerStartup {
 
   /**
    * Makes a manually started process exit with the supervisor (the {@code flotilla up} process that
-   * runs a local cluster), if one is running, and returns the directory through which the
-   * supervisor receives requests; see {@link SupervisorInbox#attach}.
+   * runs a local cluster), if one is running, and returns the supervisor's inbox: the directory
+   * through which other processes communicate with it. See {@link SupervisorInbox#attach}.
    */
   static Optional<SupervisorInbox> attachToSupervisor(
       ClusterConfig cluster, StopSignals signals, boolean supervised) throws IOException {

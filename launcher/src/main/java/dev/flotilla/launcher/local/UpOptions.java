@@ -232,8 +232,9 @@ public final class UpOptions {
   }
 
   /**
-   * Validates {@code --restore} and its backup, and returns null if the option is absent. With
-   * {@code --fresh}, the size limits come from a preview of the new cluster's configuration.
+   * Validates {@code --restore} and its backup, and returns null if the option is absent. Before
+   * {@code --fresh} deletes an existing cluster, the backup is also checked against the new
+   * cluster's limits on key and value sizes.
    */
   DataDirectory.@Nullable RestoreSpec checkRestore(DataDirectory directory)
       throws IOException, InterruptedException {

@@ -5,6 +5,7 @@ import java.util.List;
 /**
  * The last lines of one or more logs.
  *
- * @param isTruncated whether lines are missing because of the memory limit
+ * @param isTruncated whether lines are missing because keeping all requested lines would take too
+ *     much memory
  */
 public record Tail(List<LogLine> lines, boolean isTruncated) {}

@@ -134,8 +134,9 @@ public final class RedisExport {
       for (RedisShard shard :
           RedisShard.discover(destination, destination.info(), "Give it all its slots first.")) {
         RedisScope scope = new RedisScope(database, prefix, shard.slots());
-        // Each Redis master gets a separate copy. A placeholder replaces the source's INFO reply,
-        // because Flotilla needs no checks for a stale or incomplete source.
+        // Each Redis master gets a separate copy. ShardCopy uses a source's INFO reply to detect a
+        // stale or incomplete Redis server. Every balancer serves all current keys, so a
+        // placeholder suffices.
         migration.add(
             new ShardCopy(
                     new FlotillaSource(source, scope),

@@ -26,7 +26,7 @@ final class BulkLoadTarget implements KeyTarget {
   private final KvBulkLoad load;
   private final KvSettings limits;
 
-  /** Generates the random version ids of a collection's pages. */
+  /** Generates the random id with which each B+tree page is tagged to tell its versions apart. */
   private final RandomGenerator random;
 
   private final ScratchFiles scratch;

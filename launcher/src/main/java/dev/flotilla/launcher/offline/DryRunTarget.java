@@ -36,8 +36,7 @@ public final class DryRunTarget implements KeyTarget {
 
   @Override
   public void write(SourceKey key) {
-    // Keep only the name and type, without expiry, revision, line number or value, so that the
-    // batch does not hold the values in memory.
+    // Keep only the name and type, so that the batch does not hold the values in memory.
     batch.add(new SourceKey(key.name(), key.type(), 0, 0, 0, _ -> null));
     if (batch.size() == KEYS_PER_READ) {
       flush();
@@ -46,8 +45,8 @@ public final class DryRunTarget implements KeyTarget {
 
   @Override
   public void flush() {
-    // Read each group separately, because a single-group read transaction is never retried due to
-    // concurrent writes.
+    // Read each group separately, because concurrent writes can force a read transaction to retry
+    // only if it spans several groups.
     batch.stream()
         .collect(Collectors.groupingBy(key -> cluster.groupOf(key.name())))
         .values()

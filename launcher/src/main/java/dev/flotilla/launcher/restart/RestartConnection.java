@@ -62,8 +62,8 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
     return new BalancerRestart.Environment() {
       @Override
       public List<BalancerSummary> balancers() {
-        // Add the configured balancers to the registered ones, whose recorded states are trusted
-        // (true).
+        // Add the cluster file's balancers to those registered in the metadata group. The argument
+        // true accepts that group's record of which ones are up, instead of probing them.
         return KnownBalancers.merge(
             KnownBalancers.read(meta.store(), STATUS_TIMEOUT), true, nodes.config());
       }

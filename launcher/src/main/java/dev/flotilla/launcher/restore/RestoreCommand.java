@@ -146,7 +146,8 @@ public final class RestoreCommand implements Callable<Integer> {
 
   /**
    * A file by which {@code flotilla up} marks its restore as unfinished. The file is deleted before
-   * the nodes discard their seeds, because a repeated restore is rejected after that.
+   * the nodes discard their seeds, because the file makes {@code flotilla up} repeat the restore,
+   * which is rejected once the seeds are gone.
    */
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;

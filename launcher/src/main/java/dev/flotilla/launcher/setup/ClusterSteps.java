@@ -73,8 +73,8 @@ record ClusterSteps(
           e);
     }
     // The users are stored in the metadata group ("meta"), whose members FileLayout takes from the
-    // cluster file. The argument false leaves the checksums of the replicas' data out of status
-    // polls.
+    // cluster file. The connection can also fetch a checksum of each replica's data, which the
+    // argument false turns off.
     try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false);
         MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
@@ -132,8 +132,8 @@ record ClusterSteps(
 
   /**
    * Returns the balancers that are not ready. A ready balancer is alive and passes its readiness
-   * probe. Balancers also emulate Redis Sentinel, so some balancer must have become the master for
-   * each master name that this one serves.
+   * probe. Balancers also emulate Redis Sentinel, and choose one among them to announce as the
+   * Redis master. That choice must have been made for each of the balancer's Sentinel master names.
    */
   private static List<String> unreadyBalancers(
       List<ClusterMachine> machines, BalancerRoster roster) {

@@ -54,9 +54,9 @@ record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, S
   }
 
   /**
-   * Returns the file names in installation order. The CA certificate comes first, so that a
-   * repeated run recognizes an interrupted installation. The cluster file comes last, because no
-   * service starts without it.
+   * Returns the file names in installation order. The CA certificate comes first, because a
+   * repeated installation compares it to recognize that the files already there belong to this
+   * cluster. The cluster file comes last, because no service starts without it.
    */
   private static List<String> fileNames(
       ClusterConfig config, ClusterMachine machine, boolean hasCrl) {

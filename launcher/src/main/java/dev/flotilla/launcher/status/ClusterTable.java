@@ -184,7 +184,7 @@ public final class ClusterTable {
   /**
    * Returns a line with the highest backup age of all targets (backup storage locations), followed
    * by a line for each target. A target is late if its newest restorable point is older than its
-   * limit.
+   * {@code limitMillis}, which is null if no further backup is expected.
    */
   public static List<String> backupLines(
       List<BackupTarget> targets, @Nullable Long worstAgeMillis) {

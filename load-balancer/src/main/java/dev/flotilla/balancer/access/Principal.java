@@ -7,8 +7,8 @@ import java.util.function.BooleanSupplier;
 /**
  * An authenticated identity.
  *
- * @param roles the roles from a JWT or from a certificate that is issued for a role, such as admin
- *     or monitor, rather than for a stored user; if not empty, they replace the stored user's roles
+ * @param roles the roles that a JWT or a certificate itself grants, such as admin or monitor, or
+ *     empty to use the roles that the cluster has stored for {@code user}
  * @param credential the hash of the token or password that was used to log in, so that revocation
  *     ends access; empty for a certificate or a JWT
  * @param validity returns false once the credential has expired, even during a call

@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The balancer's admission control, which checks the permissions, sizes and quotas of the requests
- * of all protocols. An admitted request gets a {@link Permit}. Thread-safe.
+ * of all protocols. A caller is the client that sends a request, identified by its user or else its
+ * address. Its quota is its share of the balancer's memory and requests in flight. An admitted
+ * request gets a {@link Permit}. Thread-safe.
  */
 public final class AdmissionControl {
   /**

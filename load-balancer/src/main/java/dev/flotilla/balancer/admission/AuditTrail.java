@@ -39,8 +39,8 @@ public final class AuditTrail implements AutoCloseable {
   private static final long DELETION_SUMMARY_CHECK_MILLIS = 5_000;
 
   /**
-   * The per-caller limit on logged denials. A flood of denials would rotate older lines out of the
-   * log.
+   * The limit on logged denials per user, or per address of an anonymous client. A flood of denials
+   * would rotate older lines out of the log.
    */
   private static final int MAX_DENIALS_PER_SECOND = 20;
 

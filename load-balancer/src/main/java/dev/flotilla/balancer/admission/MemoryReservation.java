@@ -30,7 +30,7 @@ public final class MemoryReservation {
     return budget.tryReserve(caller, bytes) && acceptGranted(bytes);
   }
 
-  /** Reserves more bytes, even if that exceeds the limits. */
+  /** Reserves more bytes, even if the budget is exhausted. */
   void forceAdd(long bytes) {
     budget.forceReserve(caller, bytes);
     var _ = acceptGranted(bytes);

@@ -27,9 +27,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A permit from {@link AdmissionControl} to run one operation at a time. The permit authorises and
- * executes a caller's operations, and tracks the memory reserved for the request and response.
- * Close it after writing the response. A batch (a request with many independent operations) has one
- * permit, and a child permit for each running operation.
+ * executes the operations of one {@link Caller} (a user or an anonymous address), and tracks the
+ * memory reserved for the request and response. Close it after writing the response. A batch (a
+ * request with many independent operations) has one permit, and a child permit for each running
+ * operation.
  *
  * <p>A keyspace request ({@link MvccRequest}) addresses the ordered keys of an etcd group. All
  * other requests address the hash-sharded keys.
@@ -82,7 +83,8 @@ public final class Permit implements AutoCloseable {
    */
   public boolean countAs(RequestKind kind) {
     if (kind == RequestKind.OPERATION) {
-      // Batches that read large values are throttled while these requests keep the balancer busy.
+      // This count tells throttleBulk whether the balancer is busy, in which case it slows down
+      // batches that read large values.
       admission.bulkThrottle.countRequest();
     }
     if (!admission.requests.tryReserve(caller.usage, kind)) {
@@ -183,13 +185,17 @@ public final class Permit implements AutoCloseable {
   // ---- operation statistics ----
 
   /**
-   * Starts tracking an operation that this permit does not execute itself. The caller must end it.
+   * Starts tracking an operation that this permit does not execute itself. The returned operation
+   * must be ended.
    */
   public TrackedOperation beginOperation(CallerProtocol protocol, String command, boolean writes) {
     return new TrackedOperation(this, protocol, command, writes, null);
   }
 
-  /** Starts tracking a keyspace request that arrived over HTTP. The caller must end it. */
+  /**
+   * Starts tracking a keyspace request that arrived over HTTP. The returned operation must be
+   * ended.
+   */
   public TrackedOperation beginOperation(MvccRequest request) {
     return TrackedOperation.of(this, request);
   }
@@ -239,8 +245,9 @@ public final class Permit implements AutoCloseable {
 
   /**
    * Sends a request. A write without a custom timeout or an identity (a client id and sequence
-   * number for deduplication) may share a Raft command with other callers' writes. The operation's
-   * latency timer is passed as the retry policy, so that it is notified of waits and retries.
+   * number for deduplication) may share a Raft command with other callers' writes. The {@link
+   * PhaseTimer}, which measures the operation's latency, travels as the options' retry policy,
+   * because that policy is notified of every wait and retry.
    */
   private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
     return request instanceof KvRequest.Write write
@@ -282,8 +289,8 @@ public final class Permit implements AutoCloseable {
   }
 
   /**
-   * Executes operations together, each as {@link #execute} does. The caller must hold a child
-   * permit for each.
+   * Executes operations together, each as {@link #execute} does. A child permit must already have
+   * been obtained for each.
    *
    * @param options if these have a client identity, the operations use consecutive sequence numbers
    *     that start at the identity's

@@ -5,9 +5,10 @@ import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.Stream;
 
 /**
- * Limits the number of requests in flight, in total and per caller. Each request is counted in one
- * of three pools (bulkheads), so that data operations, status queries and long-lived calls cannot
- * starve each other. Thread-safe.
+ * Limits the number of requests in flight, in total and per caller (a user or an anonymous address,
+ * whose counts a {@link Usage} holds). Each request is counted in one of three pools (bulkheads),
+ * so that data operations, status queries and long-lived calls cannot starve each other.
+ * Thread-safe.
  */
 final class RequestBudget {
   static final int POOLS = 3;

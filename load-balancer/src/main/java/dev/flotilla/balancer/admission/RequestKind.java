@@ -8,8 +8,8 @@ public enum RequestKind {
   /** A request that reads or changes data. */
   OPERATION,
   /**
-   * An additional concurrent operation of a batch. Batches may use only half of the limit on
-   * operations.
+   * An operation of a multi-operation request (a batch) that runs while another of its operations
+   * does. Batches may use only half of the limit on {@link #OPERATION} requests in flight.
    */
   BATCHED,
   /**

@@ -174,7 +174,8 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
 
   private static Privilege privilege(Command command) {
     return switch (command.getOpCase()) {
-      // A lease's keys must first be read from the group, so they are checked separately.
+      // Using a lease may also need permission for its attached keys. The request does not list
+      // those, so LeasePermissions reads and checks them.
       case TXN, GRANT_LEASE, REVOKE_LEASE, RENEW_LEASES -> Privilege.USER;
       case COMPACT -> Privilege.OPERATE;
       // Advances the store's revision, so that data copied from another etcd store continues above

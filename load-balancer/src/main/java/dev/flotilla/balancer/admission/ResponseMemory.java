@@ -14,9 +14,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ResponseMemory {
   /**
-   * The size above which a response uses the budget for large responses. Smaller ones share the
-   * caller's memory quota with its writes, and count {@link Permit#COPIES} times: as received and
-   * as forwarded.
+   * The size above which a response uses the budget for large responses. Smaller ones count against
+   * the requesting user's memory quota, as that user's writes do, and count {@link Permit#COPIES}
+   * times: as received and as forwarded.
    */
   private static final int MAX_SMALL_BYTES = 4 << 20;
 

@@ -18,14 +18,15 @@ final class Usage {
   final RateLimit denials = new RateLimit();
 
   /**
-   * When the caller may next read a large value in a batch request, if such reads are being
-   * throttled. Guarded by the {@link BulkReadThrottle}.
+   * When this user or address may next read a large value in a batch request. A busy balancer
+   * throttles such reads, because they could use all CPU time. Guarded by the {@link
+   * BulkReadThrottle}.
    */
   long nextBulkReadNanos;
 
   /**
-   * The number of open connections. Guarded by the lock on the usage map in {@link
-   * AdmissionControl}.
+   * The number of open connections. Guarded by the lock on the map in which {@link
+   * AdmissionControl} keeps all instances.
    */
   int connections;
 

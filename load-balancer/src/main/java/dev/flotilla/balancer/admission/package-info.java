@@ -2,8 +2,8 @@
  * Admission control. Every operation of every protocol, including each operation of a batch, is
  * checked here for permissions and sizes. The protocol packages only translate.
  *
- * <p>A request is counted against two limits, each with a per-caller quota: the {@link
- * dev.flotilla.balancer.admission.RequestBudget} of requests in flight, and memory.
+ * <p>A request is counted against two limits, each with a quota per user or anonymous address: the
+ * {@link dev.flotilla.balancer.admission.RequestBudget} of requests in flight, and memory.
  *
  * <p>Memory is limited in two ways. Small requests and values, up to {@link
  * dev.flotilla.balancer.admission.AdmissionControl#SMALL_BYTES}, are limited only by their number.

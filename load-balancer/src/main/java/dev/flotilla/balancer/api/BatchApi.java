@@ -26,11 +26,11 @@ import java.util.concurrent.CompletableFuture;
  * run concurrently in no particular order, and each has its own status. With {@code X-Client-Id},
  * they are deduplicated by consecutive sequence numbers that start at {@code X-Request-Seq}.
  * Without that header, writes that start together are combined into shared Raft commands. The
- * batch's {@link Permit} from admission control runs operations on the caller's behalf, and each
- * running operation holds a child permit.
+ * batch's {@link Permit} from admission control runs operations with the HTTP client's permissions,
+ * and each running operation holds a child permit.
  *
- * <p>Results are streamed, so a batch needs memory for only a few of its values, and a caller that
- * reads slowly delays its own operations. If the caller disconnects, operations that have not
+ * <p>Results are streamed, so a batch needs memory for only a few of its values, and a client that
+ * reads slowly delays its own operations. If the client disconnects, operations that have not
  * started are skipped.
  */
 final class BatchApi {
@@ -147,7 +147,7 @@ final class BatchApi {
   /**
    * Returns whether the response omits the value because of its size. Such a value stops the
    * batch's read-ahead: the node loads the value even to return only its size, so reading ahead
-   * would delay other callers.
+   * would delay other clients.
    */
   private static boolean isLarge(KvAnswer answer) {
     return answer instanceof KvAnswer.Found found && !found.complete();

@@ -20,8 +20,8 @@ import java.util.function.LongSupplier;
  *
  * <p>A command whose precondition fails reports the key's revision. If the HTTP preconditions hold
  * at that revision, the next command requires exactly that revision. The loop makes no reads, so
- * each command depends only on earlier results, which the group stores for deduplication. A
- * caller's retry therefore replays the same commands and takes effect once.
+ * each command depends only on earlier results, which the group stores for deduplication. An HTTP
+ * client's retry therefore replays the same commands and takes effect once.
  */
 final class ConditionalWrite {
   private static final int MAX_ATTEMPTS = 16;
@@ -66,8 +66,8 @@ final class ConditionalWrite {
     long remainingNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
     KvRequest.Write write = command.apply(precondition);
     CallOptions next = options(number, remainingNanos);
-    // The permit from admission control runs operations on the caller's behalf. executeAgain() does
-    // not count the write in the statistics a second time.
+    // Operations run through the request's permit from admission control. Later attempts use
+    // executeAgain(), so that the load statistics count the write only once.
     return (number == 0
             ? request.permit().execute(write, next)
             : request.permit().executeAgain(write, next))

@@ -214,8 +214,8 @@ final class KvApi {
     KvRequest.Read get =
         KvRequest.Read.ofValue(key, head ? 0 : KvRequest.SMALL_RESPONSE_BYTES, consistency);
     CallOptions options = CallHeaders.parse(request);
-    // The request's admission permit authorises and runs the operation. Only read() fetches a large
-    // value.
+    // The permit, which the request received when it was admitted, checks the user's permissions
+    // and runs the operation. Its execute() omits the second read.
     return (head ? request.permit().execute(get, options) : request.permit().read(get, options))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Found found) {

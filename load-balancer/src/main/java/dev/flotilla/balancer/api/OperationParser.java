@@ -118,8 +118,8 @@ enum OperationParser {
   }
 
   /**
-   * Parses the operations of a batch. A get omits a value above {@code SMALL_RESPONSE_BYTES}, which
-   * is read again once memory is reserved for it.
+   * Parses the operations of a batch. A get omits a value above {@code SMALL_RESPONSE_BYTES}. The
+   * balancer fetches such a value with a second read, after reserving memory for it.
    *
    * @throws HttpProblem with status 400 if the body is invalid, or 413 if it has too many
    *     operations

@@ -110,10 +110,10 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
   }
 
   /**
-   * Returns the single command condition that is equivalent to these headers, or null if there is
-   * none.
+   * Converts these headers to the one condition that a write can carry for its group to check, or
+   * returns null if no single condition is equivalent.
    *
-   * @param creates whether the command may create its key
+   * @param creates whether the write may create its key
    */
   @Nullable Condition toCondition(boolean creates) {
     if (ifMatch == null) {

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serves {@code DELETE /v1/kv}, which deletes the keys that have a prefix and returns their count.
- * Keys are deleted page by page until none is left or the caller disconnects. With {@code limit},
+ * Keys are deleted page by page until none is left or the client disconnects. With {@code limit},
  * the request deletes one page and returns a cursor. The request's {@link Permit}, from admission
  * control, checks permissions and reserves memory.
  */

@@ -28,9 +28,9 @@ final class RemainingTtl {
 
   /**
    * Returns the remaining TTL once the operation has completed. If the follow-up read fails, the
-   * result is empty, because the operation's own response must still reach the caller.
+   * result is empty, because the operation's own response must still reach the HTTP client.
    *
-   * @param permit executes the read on the caller's behalf
+   * @param permit executes the read with that client's permissions
    * @param options the operation's options, whose timeout also covers the read
    */
   static CompletableFuture<OptionalLong> after(

@@ -59,7 +59,8 @@ final class TxnApi {
 
   /**
    * Executes the transaction under the request's permit from admission control. A retryable failure
-   * warns a client that sent a sequence number to reuse that number.
+   * tells a client that sent a sequence number to retry with the same number, because an earlier
+   * attempt may have taken effect.
    */
   private CompletableFuture<WebResponse> execute(
       WebRequest request, KvRequest.Txn txn, CallOptions options) {

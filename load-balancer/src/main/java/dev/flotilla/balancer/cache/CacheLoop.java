@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * An event loop and the read cache that is confined to it.
  *
- * @param cache the cache, which validates its records by roll calls (quorum checks that confirm the
- *     leader and return the invalidated keys)
+ * @param cache the cache. Its class is named after roll calls: ReadIndex-style requests with which
+ *     the cache confirms a group's leader, and learns which keys have changed
  */
 public record CacheLoop(EventLoop loop, RollCalls cache) {
   /**

@@ -72,7 +72,8 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
 
   /**
    * Opens node connections for one loop, whose addresses follow the layout (the groups and their
-   * members). The connections are internal: nodes do not count their requests as an application's.
+   * members). The connections are internal: nodes omit their requests from the statistics of direct
+   * application traffic.
    */
   private NodeConnections connect(Router router, Network network) {
     GrpcConnections connections =

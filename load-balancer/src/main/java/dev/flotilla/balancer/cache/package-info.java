@@ -1,7 +1,7 @@
 /**
  * Shared-nothing read caches, one for each of a balancer's event loops. Each cache validates its
- * records by its own roll calls (ReadIndex-style quorum checks, which confirm the leader and return
- * the invalidated keys).
+ * records with its own ReadIndex-style quorum checks, in which a group's leader also reports the
+ * keys that have changed.
  */
 @NullMarked
 package dev.flotilla.balancer.cache;

@@ -111,7 +111,8 @@ public final class AdmissionInterceptor implements ServerInterceptor {
   }
 
   /**
-   * Admits a call. The caller must invoke {@link #release} exactly once when the call is over.
+   * Admits a call. The permit must be passed to {@link #release} exactly once when the call is
+   * over.
    *
    * @param session the TLS session, or null on a port without TLS
    * @param sentToken the client's authentication token, or null if it sent none
@@ -139,7 +140,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
         token != null
             ? admission.access().identify(rules, token)
             : Optional.ofNullable(CertificateCheck.principal(session));
-    // Registers the caller for its quota, until disconnect().
+    // Tracks the resource usage of this user, or anonymous address, until disconnect().
     Caller caller = admission.connect(address, principal.orElse(null));
     boolean unknownToken = token != null && principal.isEmpty();
     StatusRuntimeException denial = accessError(caller, unknownToken, method);

@@ -253,7 +253,8 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
         method,
         (request, call) -> {
           Permit permit = call.permit();
-          // A certificate or JWT that carries its own roles may have the name of an unrelated user.
+          // A certificate or JWT that lists roles does not refer to a stored user, even if one has
+          // the same name.
           Principal principal = permit.caller().principal();
           boolean aboutCaller =
               principal != null
@@ -325,7 +326,8 @@ record EtcdAuth(EtcdStore store, AccessControl access, MethodTable methods) {
       case AccessChangeException refused ->
           EtcdErrors.error(
               switch (refused.reason()) {
-                // NEEDED_FOR_MANAGEMENT protects root while authentication is enabled.
+                // NEEDED_FOR_MANAGEMENT rejects removing the root user or its role while
+                // authentication is enabled.
                 case NO_USER_NAME, NO_ROLE_NAME, PERMISSION_NOT_GIVEN, NEEDED_FOR_MANAGEMENT ->
                     Status.INVALID_ARGUMENT;
                 default -> Status.FAILED_PRECONDITION;

@@ -119,8 +119,8 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
 
   /**
    * Executes a transaction that writes. A write cannot be repeated to fetch its response again, so
-   * memory is reserved first. A write that returns few keys reserves none, and waits only while
-   * earlier responses exceed the memory limit.
+   * memory is reserved first. A write that returns few keys reserves 0 bytes, which waits only
+   * while other responses have overdrawn the balancer's memory budget.
    */
   private CompletableFuture<TxnResponse> write(TxnRequest txn, EtcdCall call) {
     long keys = maxReturnedKeys(txn);
@@ -169,7 +169,8 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
             && !anyOperation(
                 txn, op -> op.hasRequestRange() && !op.getRequestRange().getSerializable());
     MvccRequest.Read request =
-        // The last two arguments are the minimum log index and whether the response may be large.
+        // With 0, a stale read does not wait for the replica to apply a particular log index. The
+        // last argument says whether the response may be large.
         new MvccRequest.Read(
             store.group(),
             Query.newBuilder().setTxn(txn).build(),

@@ -25,7 +25,8 @@ import java.util.concurrent.CompletableFuture;
  */
 final class EtcdLease {
   /**
-   * The memory to reserve for each further page of a response, which has up to 1,000 ids or keys.
+   * The memory to reserve for each further page of a response. The Raft group returns lease ids, or
+   * a lease's keys, in pages of up to 1,000.
    */
   private static final int PAGE_BYTES = 64 << 10;
 

@@ -42,8 +42,8 @@ final class EtcdLocks {
   }
 
   /**
-   * Registers the gRPC methods. The handler of an observer-based method sends its responses itself.
-   * So does that of a lock method, which waits for a lock.
+   * Registers the gRPC methods. A unary handler returns a future of its response, whereas the other
+   * handlers send their responses to the client's {@link StreamObserver}.
    */
   void addTo(MethodTable methods) {
     methods.addLockMethod(LockGrpc.getLockMethod(), this::lock);

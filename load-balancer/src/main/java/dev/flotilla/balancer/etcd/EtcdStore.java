@@ -27,9 +27,10 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   static final int MAX_REQUEST_BYTES = 3 << 19;
 
   /**
-   * The query for a group's revision, size and hash. Defragmentation also sends it to the groups
-   * that own slots and store the other protocols' keys. Once such a group has migrated slots, it
-   * requires {@code followsMoves}, by which a client declares that it can handle slot migrations.
+   * The query for a group's revision, size and hash. The handler of etcd's Defragment call also
+   * sends it to the groups that store the HTTP and Redis keys. Once such a group has migrated
+   * slots, it rejects queries without {@code followsMoves}, the flag by which a client declares
+   * that it can handle migrations.
    */
   private static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();

@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists the keys, locks and leases of an etcd keyspace (the keys that one group serves over the
- * etcd API) page by page, for one dashboard request. The caller has the same permissions as on the
- * etcd port; its {@link Permit} holds them, and the memory reserved for the request. The methods
- * block, and throw etcd's errors as {@link io.grpc.StatusRuntimeException}.
+ * etcd API) page by page, for one dashboard request. The caller (the dashboard's user) has the same
+ * permissions as on the etcd port; its {@link Permit} holds them, and the memory reserved for the
+ * request. The methods block, and throw etcd's errors as {@link io.grpc.StatusRuntimeException}.
  */
 public final class KeyspaceBrowser {
   private static final int PAGE_BYTES = 1 << 20;
@@ -74,7 +74,10 @@ public final class KeyspaceBrowser {
     return read(range, limit, false);
   }
 
-  /** Reads one page only, because counting a whole range may take long. */
+  /**
+   * Reads one page only, without the total key count of an etcd range response, which may take long
+   * to compute.
+   */
   private Page<KeyValue, ByteString> read(KeyInterval range, int limit, boolean keysOnly) {
     if (range.isEmpty()) {
       return new Page<>(List.of(), null);
@@ -122,7 +125,8 @@ public final class KeyspaceBrowser {
 
   /** Reads a lock's holder and counts its waiters. Returns empty if the lock has been released. */
   private Optional<LockEntry> readLock(ByteString name) {
-    // Only the holder is kept, so a child permit releases the memory used for the other contenders.
+    // Only the holder's key is kept. Read under a separate permit, whose closing releases the
+    // memory reserved for the waiters' keys.
     try (Permit permit = call.permit().sequentialChild()) {
       EtcdCall step = new EtcdCall(permit, null, true);
       List<KeyValue> contenders =

@@ -47,8 +47,9 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
    * @param revision the revision at which to read, or 0 for the current one
    */
   private void readLeader(long revision) {
-    // Reads the store's state (its current and compacted revisions), from which an idle feed
-    // starts. This comes first, so that the range read is at least as recent.
+    // The state is the store's current and compacted revisions. A feed without other watchers
+    // starts after that current revision. Read the state first, so that the leader is read at least
+    // as recently.
     store
         .state(call.options())
         .thenCompose(storeState ->

@@ -91,7 +91,9 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   private Contender contender() {
     ByteString key = LockKeys.key(name, lease);
-    // A key that is known to have acquired the lock already need not be written again.
+    // A client that retries with the same lease finds the key of its earlier call, and the
+    // contender takes that key over by writing it again. That is unnecessary if this balancer knows
+    // that the key already holds the lock.
     return new Contender(name, value, lease, created -> queues.wasGranted(key, created));
   }
 

@@ -96,7 +96,7 @@ final class RangeCall {
         range.getSerializable() ? Consistency.STALE : Consistency.LINEARIZABLE;
     // Another replica may answer the next page. It must have reached the revision of the first.
     long minIndex = range.getSerializable() ? firstPageIndex : 0;
-    // A read must declare a large response, because only a few such reads may be in flight.
+    // Reads flagged as large are throttled: only a few may be in flight to each node.
     boolean large = header != null && !request.getCountOnly();
     Query query =
         Query.newBuilder()

@@ -69,8 +69,8 @@ public final class ExchangeApi {
 
   private WebResponse respond(WebRequest request, Body body) {
     String user = ExchangeCalls.user(request.permit());
-    // If the client expects to be a different user than the authenticated one, execute nothing and
-    // report the actual user.
+    // The client names the user that it expects to be, because retries are deduplicated per user.
+    // If another user was authenticated, execute nothing and report that user.
     if (body.header.hasUser() && !body.header.getUser().equals(user)) {
       return stream(Answer.newBuilder().setOtherUser(user).build()::writeDelimitedTo);
     }

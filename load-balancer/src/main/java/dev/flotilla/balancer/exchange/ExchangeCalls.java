@@ -114,8 +114,8 @@ record ExchangeCalls(
    * deletes.
    */
   private static CompletableFuture<Answer.Builder> beginDeletion(KeyInterval keys, Permit permit) {
-    // The deletion reveals the keys (the argument true), so it also needs read permission. A caller
-    // without that permission is rejected later, by the deletion's first scan.
+    // The client's scans reveal the keys, so the argument true also requires read permission. A
+    // user without it is rejected not here, but at the first scan.
     KvAnswer.Failed refused =
         permit.permissions().mayRead(keys) ? permit.beginDelete(keys, true) : null;
     return refused == null

@@ -228,7 +228,7 @@ record ExchangeWatches(KeyFeeds feeds) {
 
     @Override
     public void onResumedAfterLoss(WatchPosition position) {
-      // The client has already been notified of the lost events, and keeps its position.
+      // Nothing is sent, because onChangesLost has already made the client end this watch.
     }
 
     @Override

@@ -251,8 +251,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     try {
       Caller caller =
           authenticator.authenticate(incoming.head().headers(), policy.level(), incoming.path());
-      // The permit counts as in flight only from admit() on. The request is stored first, so that
-      // its permit is released if it is refused.
+      // A permit tracks the request's share of the in-flight limits, which admit() acquires. The
+      // request is stored first, so that its permit is released if admit() throws.
       request = new WebRequest(this, incoming, policy, port.admission.newUncountedPermit(caller));
       request.admit();
     } catch (HttpProblem e) {

@@ -156,7 +156,8 @@ public final class HttpConnections implements AutoCloseable {
    * event loop, before the pipeline forwards the first byte.
    */
   public void adopt(Channel channel) {
-    // With the system's default, detecting a dead peer of an idle stream takes two hours.
+    // Start TCP keepalive probes early. With the system's default, detecting that the peer of an
+    // idle connection is dead takes two hours.
     channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
     serve(channel, MAX_LINE_BYTES);
     HttpConnection connection = channel.pipeline().get(HttpConnection.class);

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Authenticates the requests of one HTTP connection. A {@link Caller} is a client address and
  * identity, which stays registered with admission control from {@code connect} to {@code
- * disconnect}. The most recent caller is cached, because it rarely changes. Not thread-safe.
+ * disconnect}, so that all connections of one user share the same limits. The most recent caller is
+ * cached, because it rarely changes. Not thread-safe.
  */
 final class RequestAuthenticator {
   private final AdmissionControl admission;

@@ -6,7 +6,7 @@ import dev.flotilla.balancer.access.Privilege;
 public interface RequestPolicy {
 
   /**
-   * Returns the privilege that the caller needs. With {@link Privilege#USER}, key permissions are
+   * Returns the privilege that the client needs. With {@link Privilege#USER}, key permissions are
    * checked per operation.
    */
   Privilege level();

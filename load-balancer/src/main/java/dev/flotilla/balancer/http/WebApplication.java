@@ -6,8 +6,9 @@ import java.util.concurrent.CompletableFuture;
 public interface WebApplication {
 
   /**
-   * Returns whether this application currently handles the path. The result may change once the
-   * application has started, because the connection serves some of its paths until then.
+   * Returns whether this application currently handles the path. While the application is starting,
+   * connections serve some paths from their {@link Routes} that the application takes over
+   * afterwards.
    *
    * @param path the raw path, without the query
    */

@@ -48,7 +48,7 @@ public final class WebResponse {
 
   /**
    * Writes a body of unknown length, such as an endless stream. Runs on a virtual thread; writing
-   * blocks while the caller is slow.
+   * blocks while the HTTP client is slow to read.
    */
   public interface Stream {
     void writeTo(OutputStream out) throws IOException;

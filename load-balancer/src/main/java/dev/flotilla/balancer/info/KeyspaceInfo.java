@@ -49,9 +49,9 @@ public final class KeyspaceInfo {
   }
 
   /**
-   * Adds a field for each database that the caller may see.
+   * Adds a field for each database that the client who sent INFO may see.
    *
-   * @param isVisible tests whether the caller may see the size of a key range
+   * @param isVisible tests whether that client may see the size of a key range
    */
   public void addFields(Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {
     for (DatabaseCount count : visibleCounts(isVisible)) {

@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 /**
  * Provides the Memory section of Redis's INFO command. Monitoring alerts divide {@code used_memory}
  * by {@code maxmemory} to predict OOM errors and evictions. In Flotilla, storage quotas on key
- * prefixes cause those, so both fields describe the quota that covers the caller's database.
- * Without such a quota, they describe the heap. Thread-safe.
+ * prefixes cause those, so both fields describe the quota that covers the Redis database that the
+ * client has selected. Without such a quota, they describe the heap. Thread-safe.
  */
 public final class MemoryInfo {
   private static final String UNITS = "BKMGT";
@@ -47,7 +47,7 @@ public final class MemoryInfo {
   /**
    * Adds the section's fields for a client of the given database.
    *
-   * @param isVisible tests whether the caller may see the size of a key range
+   * @param isVisible tests whether the client may see the size of a key range
    */
   public void addFields(
       int database, Predicate<KeyInterval> isVisible, BiConsumer<String, Object> out) {

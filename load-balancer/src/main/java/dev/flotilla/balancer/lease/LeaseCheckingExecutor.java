@@ -19,9 +19,9 @@ import java.util.function.Supplier;
 
 /**
  * Executes commands on a group's etcd-compatible store after checking, with {@link
- * LeasePermissions}, that the caller may use their leases. This class serves protocols other than
- * etcd's, and one rule is stricter than in the etcd API: a key may be attached only to a lease that
- * the caller owns.
+ * LeasePermissions}, that the caller (the requesting user) may use their leases. This class serves
+ * protocols other than etcd's, and one rule is stricter than in the etcd API: a key may be attached
+ * only to a lease that the caller created.
  *
  * @param remainingOptions supplies the call's options with the remaining timeout
  */

@@ -20,12 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Checks whether a caller may use an etcd-style lease. A user who may write all keys may use all
- * leases. Other users can see, renew and revoke only their own. A lease without an owner counts as
- * a user's own if the user may write all its keys.
+ * Checks whether the caller (the user who sent a request) may use an etcd-style lease. A user who
+ * may write all keys may use all leases. Other users can see, renew and revoke only the leases that
+ * they own, which are those that they requested. A lease without a recorded owner counts as a
+ * user's own if the user may write all its keys.
  *
  * <p>As in etcd, revoking a lease or attaching a key to it always requires write permission for all
- * its keys. The check runs before the command, so it misses keys that are attached in between.
+ * its keys. Those keys are read before the command runs, so keys that are attached in between are
+ * not checked.
  */
 public final class LeasePermissions {
   /** The maximum number of leases in one command. Checking each lease costs a read. */

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class AggregatorClient {
   /**
-   * The maximum number of slow log entries per report. A restarted aggregator receives the
-   * remaining entries with the following reports.
+   * The maximum number of slow log entries per report. An aggregator that lacks more, as after a
+   * restart, receives the rest with the following reports.
    */
   private static final int MAX_SLOW_ENTRIES = 256;
 

@@ -119,8 +119,8 @@ final class SlowLog implements OperationListener {
             .setCommand(operation.command().replace('|', ' '))
             .setScript(Objects.requireNonNullElse(operation.script(), ""))
             .setArguments(operation.argumentCount())
-            // Keys of the etcd API are all in one Raft group, whose id this is. Other keys are
-            // spread over the groups, and get a constant.
+            // For the etcd API, the id of the one Raft group that stores its keys. Otherwise a
+            // constant that means "spread over the groups by slot".
             .setKeyspace(operation.keyspace())
             .setKeyCount(operation.keyCount())
             .setConnection(operation.connection())
@@ -135,7 +135,7 @@ final class SlowLog implements OperationListener {
       entry.setUser(truncate(user));
     }
     for (int i = 0; i < Math.min(operation.keyCount(), MAX_KEYS); i++) {
-      // The prefix turns the key that the client sent into the stored key.
+      // A stored key is the client's key behind a prefix, such as that of its Redis database.
       entry.addKeys(LoadTable.truncateName(operation.keyPrefix().concat(operation.key(i))));
     }
     // "Part" is the wire name for a latency phase.

@@ -15,8 +15,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Builds the report of the busiest keys, commands, scripts and users, with key names redacted for
- * one reader. The report includes findings, which are sentences about anomalies such as hot keys.
+ * Builds the report of the busiest keys, commands, scripts and users, for one reader (the
+ * requesting user), from whom it hides the key names that this user may not see. The report
+ * includes findings, which are sentences about anomalies such as hot keys.
  */
 final class TopReports {
   private static final double HOT_SHARE = 0.1;
@@ -38,8 +39,8 @@ final class TopReports {
    *
    * @param table the load, as rates per second. A {@link Subject}, which is a name and a numeric
    *     scope, identifies each row. A group's scope is its id. A key's scope is the id of its group
-   *     for a key of the etcd API, and a constant for other keys. A caller's scope is 0 for a user,
-   *     or 1 for an anonymous address
+   *     for a key of the etcd API, and a constant for other keys. In the ranking of users, the
+   *     scope is 0 for a user name, or 1 for an anonymous client's address
    * @param names formats key names, and redacts them for the reader
    * @param rows the maximum number of rows in each ranking
    */

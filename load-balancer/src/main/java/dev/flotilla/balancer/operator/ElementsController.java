@@ -79,7 +79,10 @@ public final class ElementsController {
     return KvCalls.await(request.permit().execute(read, CallOptions.DEFAULT));
   }
 
-  /** Unwraps the failure of a transaction's operation. Any other answer is returned unchanged. */
+  /**
+   * Unwraps the failure of a read, which is sent as the only operation of a transaction. Any other
+   * answer is returned unchanged.
+   */
   private static KvAnswer cause(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed ? failed.cause() : answer;
   }

@@ -40,7 +40,10 @@ final class ClientCommands {
   private static final CommandFlag[] DEFAULT_FLAGS = {NOSCRIPT, LOADING, STALE};
   private static final CommandFlag[] ADMIN_FLAGS = {ADMIN, NOSCRIPT, LOADING, STALE};
 
-  /** All Redis connections of the balancer, which is their {@code host()}. */
+  /**
+   * All Redis connections of the balancer. {@code host()} returns the balancer's services, such as
+   * its clock.
+   */
   private final RedisClients clients;
 
   ClientCommands(RedisClients clients) {

@@ -25,8 +25,8 @@ enum CloseReason {
       DropReason.MEMORY,
       "the balancer has no memory for all replies, and this connection has the most"),
   /**
-   * A command that cannot safely be skipped, such as MULTI or SUBSCRIBE, timed out waiting for
-   * admission.
+   * A command that cannot safely be skipped, such as MULTI or SUBSCRIBE, timed out while waiting
+   * for memory or for a place among the operations in flight.
    */
   NO_CAPACITY(
       DropReason.MEMORY,

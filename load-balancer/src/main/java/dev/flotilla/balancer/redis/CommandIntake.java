@@ -18,11 +18,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Passes a Redis connection's commands from its reader to its session (the queue that executes them
  * in order), with backpressure. A command waits until admission control has reserved memory and
- * capacity for it, and is rejected if the wait times out. To avoid deadlock, a partly received
- * command may instead continue on a loan (one of a few permits to use memory without a
- * reservation). A {@link PortCommand} is a command's entry in the Redis port's command table. Its
- * {@code sessionHandling} identifies the commands that the session treats specially, such as EXEC
- * and SUBSCRIBE.
+ * capacity for it, and is rejected if the wait times out. Partly received commands could deadlock
+ * by waiting for each other's memory, so such a command may instead continue on a loan: one of a
+ * few permits to use memory without a reservation.
+ *
+ * <p>A {@link PortCommand} is a command's entry in the Redis port's command table. Its {@code
+ * sessionHandling} identifies the commands that the session treats specially, such as EXEC and
+ * SUBSCRIBE.
  */
 final class CommandIntake {
   private static final Reply RULES_NOT_LOADED =
@@ -116,7 +118,8 @@ final class CommandIntake {
   }
 
   /**
-   * Requeues a read whose reply was dropped for lack of memory. No later command may have arrived.
+   * Requeues a read-only command whose reply was too large for the free memory and was discarded
+   * unsent, so that the command runs again. No later command may have arrived.
    */
   void retryRead(ReceivedCommand read) {
     reader.putBack(new Decoded.Command(read.arguments, (int) read.heapBytes));
@@ -269,9 +272,9 @@ final class CommandIntake {
   }
 
   /**
-   * Returns whether the command counts against the limit of operations in flight. After a transient
-   * error, the session refuses the rest of the pipeline, and only subscription changes count
-   * meanwhile.
+   * Returns whether the command counts against the limit of operations in flight. After an error
+   * that invites a retry, the session refuses the rest of the client's pipeline, so that commands
+   * cannot take effect out of order. Only subscription changes count meanwhile.
    */
   private boolean countsAsOperation(CommandSpec command) {
     return command.needsCluster()

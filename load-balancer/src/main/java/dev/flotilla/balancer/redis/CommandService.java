@@ -161,7 +161,7 @@ final class CommandService {
     int database = client.session.database();
     Supplier<List<ByteString>> keys =
         () -> spec.keys(args).stream().map(key -> RedisKeys.of(database, key)).toList();
-    // Charge the command to the caller's rate limit, and audit it.
+    // Charge the command to the client's rate limit, and audit it.
     var refused = client.identity.permit().countCommand(command.auditName, spec.mayWrite(), keys);
     return refused == null ? null : Reply.error("TRYAGAIN " + refused.message());
   }

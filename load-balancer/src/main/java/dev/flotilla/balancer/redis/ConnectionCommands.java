@@ -48,9 +48,10 @@ final class ConnectionCommands {
 
   static void register(LocalCommands local) {
     CommandTable.Builder table = local.table().group(CommandGroup.CONNECTION);
-    // PING, ECHO and TIME are registered as ordinary data commands, so that scripts can call them.
-    // RUNS_LOCALLY marks a command that the balancer answers without contacting the cluster.
-    // SessionAction.PING formats the reply to a RESP2 subscriber as a Pub/Sub message.
+    // Scripts cannot call commands that are added through "local", so PING, ECHO and TIME are added
+    // directly to the table. RUNS_LOCALLY marks a command that the balancer answers without
+    // contacting the cluster. SessionAction.PING formats the reply to a RESP2 subscriber as a
+    // Pub/Sub message.
     table.add(
         "PING [message]",
         -1,

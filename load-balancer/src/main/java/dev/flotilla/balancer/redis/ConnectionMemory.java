@@ -4,9 +4,10 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.net.Network;
 
 /**
- * Accounts for a Redis connection's memory, which is normally reserved with admission control. If
- * that fails, the connection may take a <i>loan</i>: one of a few balancer-wide permits to finish
- * receiving a command, or to keep a large reply, without a reservation. Any remaining excess is an
+ * Accounts for a Redis connection's memory, which is normally reserved with admission control (the
+ * balancer's limits on memory, in total and per client). If that fails, the connection may take a
+ * <i>loan</i>: one of a few balancer-wide permits to finish receiving a command, or to keep a large
+ * reply, without a reservation. Memory that neither a reservation nor a loan covers is an
  * <i>overdraft</i>. {@link OverflowMemory} closes connections if the total overdraft grows too
  * large.
  */
@@ -97,7 +98,8 @@ final class ConnectionMemory {
    * Returns whether the connection may continue receiving a command or MULTI on a loan, and
    * acquires one if necessary.
    *
-   * @param isNextInLine whether all connections that have waited longer have just been retried
+   * @param isNextInLine whether the connections that have waited longer for memory have just had
+   *     their chance to take the loan
    */
   boolean mayBorrow(boolean isNextInLine) {
     if (!needsLoan()) {
@@ -110,7 +112,10 @@ final class ConnectionMemory {
     return loan.isHeld() || (isNextInLine && loan.tryAcquire());
   }
 
-  /** Returns whether a read whose reply was dropped for lack of memory may be retried now. */
+  /**
+   * Returns whether a read-only command may run again now. Such a command drops a reply for which
+   * there is no memory, and waits for {@code readRetryLoan}, the permission to run again.
+   */
   boolean mayRetryRead(boolean isNextInLine) {
     return (readRetryLoan.isHeld() || (isNextInLine && readRetryLoan.tryAcquire()))
         && overflow.largeReply.lentBytes() == 0;
@@ -122,7 +127,8 @@ final class ConnectionMemory {
 
   /**
    * Tries to cover the reply that was just added by a reservation, an overdraft or a loan. If this
-   * fails and the reply is kept anyway, {@link #updateReservation} closes connections.
+   * fails and the reply is kept anyway, {@link #updateReservation} counts it as overdraft, which
+   * may close connections.
    */
   boolean tryKeepReply(long bytes, boolean isRetryable) {
     resizeLoans();

@@ -45,7 +45,8 @@ final class NotificationConfig {
     if (!isSupported) {
       return CompletableFuture.completedFuture(host.featureLevelError(Levels.V0_5));
     }
-    // The permit, from admission control, supplies the caller and the audit log.
+    // The permit, which admission control issues, identifies the client's user and gives access to
+    // the audit log.
     Permit permit = client.identity.permit();
     if (!mayChange) {
       // Audit the attempt as a denied write of the key that stores the setting.

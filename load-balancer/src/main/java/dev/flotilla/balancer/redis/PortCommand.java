@@ -15,8 +15,8 @@ final class PortCommand {
   final CommandSpec spec;
 
   /**
-   * The handler of a command that the connection's own code answers, or null for other commands,
-   * such as those that access keys.
+   * The handler of a command that runs directly on the connection's event loop, such as CLIENT or
+   * INFO, or null for other commands, such as those that access keys.
    */
   final LocalCommands.@Nullable AsyncHandler localHandler;
 

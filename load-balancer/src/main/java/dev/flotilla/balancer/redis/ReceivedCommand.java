@@ -45,8 +45,9 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   final long receivedNanos;
 
   /**
-   * The caller, or null until admission control checks the command, just before it starts. It is
-   * captured that late because earlier commands may change the user and the database.
+   * The client's user and IP address, or null until admission control checks the command, just
+   * before it starts. This field and the database's key prefix are captured that late because
+   * earlier commands may change the user and the database.
    */
   private @Nullable Caller caller;
 

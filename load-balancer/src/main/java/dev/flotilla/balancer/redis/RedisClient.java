@@ -42,7 +42,8 @@ final class RedisClient {
   String libraryVersion = "";
 
   /**
-   * The CLIENT NO-EVICT flag, which any event loop may read when it selects a connection to evict.
+   * The CLIENT NO-EVICT flag, which any event loop may read when it selects a connection to close
+   * for lack of memory.
    */
   volatile boolean noEvict;
 

@@ -92,8 +92,8 @@ final class RedisClients {
   }
 
   /**
-   * Returns the limits on the memory that connections use beyond their reservations with admission
-   * control.
+   * Returns the limits on unreserved memory. Connections normally reserve memory before using it,
+   * but a partly received command or a reply may exceed its reservation.
    */
   OverflowMemory memoryLimits() {
     return overflow;

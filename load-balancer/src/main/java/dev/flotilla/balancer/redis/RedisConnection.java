@@ -90,7 +90,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private final ConnectionMemory memory;
   private final CommandIntake intake;
 
-  /** After a transient error, delays replies so that the pipeline's rest is rejected too. */
+  /** Delays a transient error until the client stops sending, to reject its whole pipeline. */
   private final RefusedPipeline refusedPipeline;
 
   private final @Nullable CloseNotifyDelay tlsCloseDelay;
@@ -244,7 +244,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     advance(true);
   }
 
-  /** Submits commands. {@code isNextInLine} is true in this connection's turn for admission. */
+  /** Submits commands. {@code isNextInLine}: all longer-waiting connections were just retried. */
   private void advance(boolean isNextInLine) {
     if (state != State.OPEN) {
       return;
@@ -271,7 +271,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
                 && !intake.waitsForLoan(now)));
   }
 
-  /** Returns whether to shut down now. Client libraries resend a partly answered pipeline. */
+  /** Returns whether to close now. Closing mid-pipeline would make the client resend it all. */
   private boolean canStopSafely() {
     return isBlocked() || (reader.isBetweenCommands() && client.session.queuedInMulti() < 0);
   }
@@ -351,7 +351,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     boolean large = bytes > AdmissionControl.SMALL_BYTES;
     boolean isDropped = large && !tryKeepReply(oldest, bytes);
     memory.endReadRetry();
-    // A read dropped for lack of memory must not rerun out of order or bypass CLIENT TRACKING.
+    // Rerun a read whose reply found no memory, unless that reorders it or evades CLIENT TRACKING.
     boolean isLast = state == State.OPEN && !hadMoreInput && client.session.pendingCount() == 0;
     if (isDropped && isLast && !oldest.mayBlock() && client.session.tracking().mode() == null) {
       writer.removeLast();
@@ -498,7 +498,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       close(isBlocked() ? CloseReason.LOGIN_ENDED : CloseReason.NO_LOGIN);
       return;
     }
-    // Shows connections that wait for this one's memory whether it is still active.
+    // Other connections may be waiting for this one's loans. Tell them whether it is progressing.
     memory.reportProgress();
     if (intake.waitsForLoan(now)) {
       writer.extendDeadline(now); // the client may be stuck writing while we wait for memory

@@ -84,8 +84,8 @@ final class RedisMetrics implements EngineEvents {
   private final Counter runs;
 
   /**
-   * Counts the times that a batch waited for a key that an older batch had reserved to avoid
-   * starvation.
+   * Counts the times that a batch waited for a reserved key. A batch that has lost a conflict
+   * reserves its keys, so that younger batches cannot keep overwriting them.
    */
   private final Counter yields;
 

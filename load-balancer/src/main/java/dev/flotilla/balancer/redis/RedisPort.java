@@ -198,7 +198,8 @@ public final class RedisPort implements AutoCloseable {
 
   /**
    * Delays the first connections until the command service is loaded. Loading runs on another
-   * thread, because other ports and nodes may share the event loop.
+   * thread, because the event loop may also serve the balancer's other ports, and nodes that run in
+   * the same process.
    */
   private final class LazyLoadHandler extends ChannelInboundHandlerAdapter {
 

@@ -19,8 +19,8 @@ import java.util.function.Function;
 /**
  * The subscriptions of one connection to the Redis Sentinel port. These subscriptions bypass the
  * cluster's Pub/Sub, so events are delivered even during Raft elections, and applications cannot
- * forge them. A master is the balancer that a master name points to, and {@code getRedis} is the
- * address of its Redis port.
+ * forge them. Balancers emulate Sentinels, and report one balancer as the master for each master
+ * name; {@code getRedis} is the address of that balancer's Redis port.
  */
 final class SentinelSubscriptions {
   /**

@@ -38,9 +38,9 @@ import java.util.stream.Collectors;
 
 /**
  * Implements Redis's INFO, LATENCY and CONFIG RESETSTAT. The statistics describe this balancer,
- * except those about keys and quotas, which are cluster-wide. The host provides the balancer's
- * services, such as the router that sends requests to the groups, and the engine executes data
- * commands.
+ * except those about keys and quotas, which are cluster-wide. The {@link RedisHost} provides the
+ * balancer's services, such as the router that sends requests to the groups, and the {@link
+ * RedisEngine} executes data commands.
  */
 final class ServerInfo {
 

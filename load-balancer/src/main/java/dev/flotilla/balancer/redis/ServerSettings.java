@@ -37,8 +37,9 @@ import java.util.function.Supplier;
 
 /**
  * Implements CONFIG, ROLE, LASTSAVE, WAIT and WAITAOF, which describe the cluster's settings and
- * durability in Redis's terms. The host provides the balancer's services. The engine executes data
- * commands, whereas local commands run on the connection's event loop.
+ * durability in Redis's terms. {@link RedisHost} gives access to the rest of the balancer, such as
+ * its limits and its view of the groups. Commands that access keys (data commands) run in the
+ * {@link RedisEngine}, whereas local commands run on the connection's event loop.
  */
 final class ServerSettings {
   private static final String MAX_MEMORY = "maxmemory";
@@ -248,8 +249,8 @@ final class ServerSettings {
     if (!client.identity.hasPrivilege(Privilege.OPERATE)) {
       throw new CommandError(failure(TRACKED_KEYS, "a change needs the privilege operate"));
     }
-    // The connection's permit from admission control identifies the caller and provides the audit
-    // log.
+    // The permit, which the connection received when it was admitted, identifies its user and
+    // provides the audit log.
     Permit permit = client.identity.permit();
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");

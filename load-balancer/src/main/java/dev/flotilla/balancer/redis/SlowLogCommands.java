@@ -55,8 +55,8 @@ final class SlowLogCommands {
   }
 
   /**
-   * Registers the subcommands as local ones, which the connection runs itself instead of passing
-   * them to the engine for data commands.
+   * Registers the subcommands as local ones, which access no keys and run on the connection's event
+   * loop.
    */
   void register(LocalCommands local) {
     local.table().group(CommandGroup.SERVER).container("SLOWLOG", "Shows slow commands.");

@@ -138,7 +138,7 @@ final class TrackingCommands {
     }
   }
 
-  /** All Redis connections of the balancer, which is their {@code host()}. */
+  /** All Redis connections of this balancer. The method {@code host()} returns the balancer. */
   private final RedisClients clients;
 
   TrackingCommands(RedisClients clients) {

@@ -42,8 +42,9 @@ final class OtlpSpans implements OperationListener {
   /**
    * Configures the SDK.
    *
-   * @param hasSampler whether the operator has configured a sampler; if not, only operations that
-   *     the caller has sampled are traced, because the SDK's default would trace all of them
+   * @param hasSampler whether the operator has configured a sampler; if not, an operation is traced
+   *     only if its client's {@code traceparent} header has the sampled flag, because the SDK's
+   *     default would trace all of them
    * @throws RuntimeException if a setting is invalid
    */
   OtlpSpans(String version, IntFunction<String> groupNames, boolean hasSampler) {
@@ -104,8 +105,8 @@ final class OtlpSpans implements OperationListener {
   }
 
   private void setAttributes(OperationRecord operation, Span span) {
-    // The latency of each phase, the number of times that the operation was restarted, and the Raft
-    // group that it last waited for (0 if there is none).
+    // The latency of each phase, the number of times that the balancer retried the operation, and
+    // the Raft group that it last waited for (0 if there is none).
     TimeSpent time = operation.timeSpent();
     SpanAttributes.of(operation.command(), time.nanos(), time.restarts())
         .forEach((name, value) -> {

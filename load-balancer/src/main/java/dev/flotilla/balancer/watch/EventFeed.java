@@ -177,7 +177,7 @@ public final class EventFeed {
     prevValueWatchers -= watcher.wantsPrevValues ? 1 : 0;
   }
 
-  /** Resumes a paused watcher. */
+  /** Resumes a watcher that is paused, typically because it was not ready to accept events. */
   public void resume(Watcher watcher) {
     if (watcher.state == Watcher.State.PAUSED) {
       watcher.state = Watcher.State.QUEUED;
@@ -308,7 +308,10 @@ public final class EventFeed {
     outside.forEach(watcher -> pause(watcher, from));
   }
 
-  /** Detaches a watcher from the feed. It catches up from this revision when it is ready. */
+  /**
+   * Stops passing new events to a watcher. Once the watcher is ready to accept events, it catches
+   * up from revision {@code from}.
+   */
   private void pause(Watcher watcher, long from) {
     removeLive(watcher);
     watcher.next = Math.max(watcher.next, from);

@@ -65,8 +65,9 @@ public final class KeyFeeds implements AutoCloseable {
   }
 
   /**
-   * Creates a watch whose events the groups filter before sending them. Each shared feed reads one
-   * key range that spans its watchers, and such a watch does not widen that range.
+   * Creates a watch whose events the groups filter before sending them. A feed normally reads all
+   * events in one key range that covers the ranges of all its watches, but a filtered watch does
+   * not widen that range.
    */
   public KeyWatch watch(
       KeyInterval range,

@@ -43,7 +43,7 @@ final class RecentEvents {
   /**
    * The events that a watcher has missed.
    *
-   * @param next the watcher's position after these events
+   * @param next the first revision that the watcher still needs after these events
    */
   record Missed(List<Event> events, long next) {}
 
@@ -69,7 +69,10 @@ final class RecentEvents {
     }
   }
 
-  /** The watcher's next events; null when the cache does not cover its position and keys. */
+  /**
+   * Returns the watcher's next events, or null if the cache does not cover the watcher's next
+   * revision and keys.
+   */
   @Nullable Missed missedBy(Watcher watcher) {
     if (batches.isEmpty() || batches.getFirst().from > watcher.next) {
       return null;

@@ -13,7 +13,7 @@ public abstract class Watcher {
   enum State {
     /** Receives events directly from the feed. */
     LIVE,
-    /** Waits for a catch-up read. */
+    /** Is behind the feed, and waits for a catch-up read of the events that it has missed. */
     QUEUED,
     /** Has a catch-up read in flight. */
     READING,

@@ -64,8 +64,8 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     all.add(
         new ExchangeApi(services.service(), changeFeeds.service(), calls.newScanner(), changeFeeds)
             .route());
-    // Totals key sizes by prefix. watch() polls the cluster's status, and supplies the configured
-    // share of time that such background scans may use.
+    // Totals key sizes by prefix. backgroundPercent is the share of time that such scans may use
+    // under load, a setting that watch() learns by polling the cluster.
     all.add(new SizesApi(calls, operatorServices.watch()::backgroundPercent).route());
     // POST /api/write, which stores each payload under the next sequence number.
     all.add(new RecordApi(calls).route());

@@ -67,7 +67,7 @@ final class ConnectionResponse extends AbstractServerHttpResponse {
 
   /**
    * Copies the body by requesting one buffer at a time, so that a slow client exerts backpressure
-   * on the source.
+   * on the body's publisher.
    */
   private static void copy(Flux<? extends DataBuffer> body, OutputStream out) throws IOException {
     try (Stream<? extends DataBuffer> parts = body.toStream(1)) {

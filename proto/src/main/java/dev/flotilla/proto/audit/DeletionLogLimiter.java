@@ -12,9 +12,9 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Limits the rate of audit records of mass deletions. Each pair of caller and operation has its own
- * token bucket, so routine deletes by prefix never suppress a FLUSHDB. Deletions beyond the limit
- * are summarized once per minute. Thread-safe.
+ * Limits the rate of audit records of mass deletions. Each pair of caller (the client that deletes)
+ * and operation has its own token bucket, so routine deletes by prefix never suppress a FLUSHDB.
+ * Deletions beyond the limit are summarized once per minute. Thread-safe.
  */
 public final class DeletionLogLimiter {
   static final int BURST = 20;

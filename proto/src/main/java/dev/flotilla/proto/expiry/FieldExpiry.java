@@ -21,7 +21,9 @@ import org.jspecify.annotations.Nullable;
  *     this
  * @param nextAt the earliest field deadline above the watermark
  * @param watermark the time up to which fields have expired: a field is expired if and only if its
- *     deadline is at or below the watermark. It is 0 while no expired field is stored
+ *     deadline is at or below the watermark. A command that finds fields past their deadline raises
+ *     the watermark, and the fields are deleted later. The watermark is 0 while no expired field is
+ *     stored
  * @param shift the total time by which restores from backups have postponed the deadlines stored in
  *     the pages
  * @param expiredFields the number of expired fields that are still stored

@@ -22,7 +22,7 @@ public sealed interface Operation<M> permits CommandOperation, QueryOperation {
   /** Returns the operation's key, or an empty key if it does not have exactly one. */
   ByteString key(M message);
 
-  /** Returns the key accesses for which the caller needs permissions. */
+  /** Returns the keys and ranges that the requesting user must be permitted to read or write. */
   List<KeyRangeAccess> keyAccesses(M message);
 
   /**

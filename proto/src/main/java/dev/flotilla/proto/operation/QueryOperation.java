@@ -9,8 +9,9 @@ import java.util.List;
 
 /**
  * The metadata of each operation that a {@link Query} can carry: its name, the keys that it reads,
- * and its feature level (the cluster-wide version that it needs). The flags of each {@link
- * KeyRangeAccess} require read permission, but no write permission.
+ * and its feature level (the cluster-wide version that it needs). A {@link KeyRangeAccess} with the
+ * flags true and false means that the user needs read permission for the keys, but no write
+ * permission.
  */
 public enum QueryOperation implements Operation<Query> {
   GET("get", Levels.V0_1, true) {

@@ -35,8 +35,9 @@ public final class TxnLimits {
   public static final int MAX_BYTES = ValueLimits.MAX_BYTES + (512 << 10);
 
   /**
-   * The limit before release 0.5 (feature level 6). This limit still applies to a step that does
-   * not opt in to {@link #MAX_BYTES}, so that old log entries replay with their original results.
+   * The value of {@link #MAX_BYTES} before release 0.5 (feature level 6). A step requests the newer
+   * limit with a flag. Steps without that flag keep this limit, so that old log entries replay with
+   * their original results.
    */
   public static final int LEGACY_MAX_BYTES = 4 << 20;
 
@@ -80,9 +81,9 @@ public final class TxnLimits {
   public static final int MAX_CLEANUP_BATCH_SIZE = 1_000;
 
   /**
-   * The maximum ballot (the number that orders transactions by age, oldest first). An abort fences
-   * off all commits up to its ballot, so a retry needs a higher one. The limit leaves room for that
-   * without overflow.
+   * The maximum ballot (the number that orders transactions by age, oldest first). Once an attempt
+   * is aborted, the slot that decides it rejects commits with the same or a lower ballot, so a
+   * retry needs a higher one. The limit leaves room for that without overflow.
    */
   public static final long MAX_BALLOT = 1L << 62;
 

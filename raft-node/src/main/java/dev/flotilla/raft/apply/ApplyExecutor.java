@@ -30,7 +30,7 @@ public interface ApplyExecutor {
 
   /**
    * Queues a task. Only the event loop may call this method, except that any thread may submit a
-   * query to an open group.
+   * query for a group whose replica is running on this node.
    */
   void submit(ApplierWork work);
 

@@ -26,7 +26,8 @@ public final class EntryPages {
               entry.term(),
               // The leader's wall-clock timestamp.
               entry.stampMillis(),
-              // Commands that do not come from clients are internal, and may be privileged.
+              // Whether clients sent the commands. A state machine accepts some commands, such as
+              // the steps of a slot migration, only from nodes.
               command && CommandFrame.isFromClients(entry.payload()),
               commands));
     }

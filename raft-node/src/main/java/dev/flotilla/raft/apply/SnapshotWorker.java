@@ -178,8 +178,8 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     } catch (IOException e) {
       throwIfDiskFailed(e);
       log.warn("group {}: no folder for a checkpoint", group, e);
-      // Report a failed transfer, so that the leader tries again (hazard H43). SnapshotFailed would
-      // only affect peers for which CheckpointNeeded was reported.
+      // Report a failed transfer, so that the leader tries again (hazard H43). A SnapshotFailed
+      // event would not help: it covers only the peers named in an earlier CheckpointNeeded event.
       onSent(group, peer, false, 0);
     }
   }

@@ -27,7 +27,7 @@ public final class StateMachineHandle {
   /** Whether the event loop has been notified that the disk is full. */
   boolean waitsForSpace;
 
-  /** The position last reported to the event loop. */
+  /** The index and term of the last applied entry, as last reported to the event loop. */
   public AppliedPosition reportedPosition;
 
   /**

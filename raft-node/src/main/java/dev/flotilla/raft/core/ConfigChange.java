@@ -186,8 +186,8 @@ final class ConfigChange {
     }
     boolean leaderRemoved = !effective.isVoter(replica.self);
     if (leaderRemoved || followers.all().size() != effective.all().size() - 1) {
-      // Heartbeats tell removed nodes that their removal is committed. False means that they
-      // announce no pause of heartbeats, as an idle group's would.
+      // Heartbeats tell removed nodes that their removal is committed. The argument true would also
+      // announce that the group is idle and its heartbeats will pause.
       heartbeats.send(false);
     }
     if (leaderRemoved) {

@@ -108,7 +108,8 @@ final class EntryLog {
 
   /**
    * Returns the first index at which another log has the same term but a different checksum, or -1
-   * if there is none. Adopts the other log's checksum if this one's is unknown.
+   * if there is none. A log that was restarted after corruption has no checksum, and adopts the
+   * other log's.
    *
    * @param otherChecksum the other log's checksum at {@code index}
    * @param next the other log's entries after {@code index}

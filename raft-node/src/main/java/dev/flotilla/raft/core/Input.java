@@ -65,8 +65,8 @@ public sealed interface Input {
   /**
    * The state machine's durable state covers {@code index}: compact the log up to there.
    *
-   * @param transferNanos how long a snapshot of the state may take to arrive. A follower that gets
-   *     one has this much more time to catch up
+   * @param transferNanos how long a snapshot of the state may take to arrive. The leader retains
+   *     entries this much longer for a follower that receives one
    * @param hasSpace whether there is enough space to retain entries for a lagging follower instead
    *     of sending it a snapshot that is large or would cross data centres
    * @param isLarge whether a snapshot is larger than the log's size limit

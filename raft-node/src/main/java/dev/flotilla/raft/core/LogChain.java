@@ -17,8 +17,9 @@ import java.util.zip.CRC32C;
  */
 final class LogChain {
   /**
-   * Marks an unknown checksum. After corruption, a log may restart at the applied index without a
-   * checksum. Checksums are then not compared until a leader supplies one.
+   * Marks an unknown checksum. A replica whose log was corrupted may start a new log at its state
+   * machine's applied index, for which it has no checksum. Checksums are then not compared until a
+   * leader supplies one.
    */
   static final int UNKNOWN = 0;
 

@@ -72,7 +72,8 @@ final class LogComparison {
     }
     progress.mismatchIndex = index;
     progress.matchIndex = 0;
-    // Probe again after the mismatch or the log's start, once a later heartbeat is acknowledged.
+    // Resume with an append that follows the mismatch or the log's start, whichever is later. Send
+    // it only once the follower has acknowledged a later heartbeat.
     progress.toProbe(Math.max(index, log.base().index()) + 1);
     progress.pause(heartbeatRound);
     if (replica.committedInTerm()) {

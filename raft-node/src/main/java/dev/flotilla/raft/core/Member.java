@@ -9,8 +9,9 @@ package dev.flotilla.raft.core;
  *     registration, when any replica of the node is accepted as the member
  * @param address the advertised host:port of the node's gRPC server, or empty to use the configured
  *     address
- * @param promote whether the leader is to promote this learner (or this voter that is being demoted
- *     to learner) as soon as it has caught up
+ * @param promote whether the leader is to promote this learner as soon as it has caught up. Also
+ *     set on a voter that has lost its data, and is being demoted to learner until it has caught up
+ *     again
  * @param replaces the node to remove when this one becomes a voter, or 0 if there is none
  */
 public record Member(int node, long incarnation, String address, boolean promote, int replaces) {

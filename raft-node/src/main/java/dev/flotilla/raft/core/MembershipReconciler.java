@@ -123,8 +123,8 @@ final class MembershipReconciler {
   }
 
   private @Nullable Membership planRegistration(Membership membership) {
-    // The common case, checked at every heartbeat and commit. An incarnation of 0 means that there
-    // is none.
+    // The common case, checked at every heartbeat and commit. A replica that was started without an
+    // incarnation has 0, and registers no member.
     if (replica.identity.incarnation() == 0 || membership.areAllRegistered()) {
       return null;
     }

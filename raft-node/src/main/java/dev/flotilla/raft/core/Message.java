@@ -15,9 +15,10 @@ public sealed interface Message {
   long term();
 
   /**
-   * Returns whether this message is a pulse: a heartbeat or heartbeat reply without a round number.
-   * A pulse only shows that its sender is alive. It is used neither to confirm reads nor to detect
-   * lost messages, so it may overtake other messages.
+   * Returns whether this message is a pulse: a heartbeat or heartbeat reply without a round number
+   * (see {@link Heartbeat}). A pulse only shows that its sender is alive. Numbered heartbeats also
+   * confirm reads and reveal lost messages, but a pulse does neither, so it may overtake other
+   * messages.
    */
   default boolean isPulse() {
     return (this instanceof Heartbeat heartbeat && heartbeat.round == HeartbeatRounds.NO_ROUND)

@@ -77,7 +77,8 @@ final class ProgressTracker {
   }
 
   /**
-   * Handles a message from an unregistered member. Resets its progress if the incarnation changed.
+   * Handles a message from a member for which the membership has not registered an incarnation yet.
+   * Resets the member's progress if the incarnation changed.
    */
   void onUnregisteredMessage(int node, long incarnation) {
     Progress existing = find(node);

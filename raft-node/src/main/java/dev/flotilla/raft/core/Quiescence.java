@@ -119,8 +119,8 @@ final class Quiescence {
 
   /**
    * Returns the time at which the follower with the oldest contact counts as unresponsive. The
-   * interval is shorter than an election timeout, or else the leader would mistake its own idle
-   * time for a stall of its process, such as a long garbage collection (hazard H28).
+   * interval is shorter than an election timeout, because a leader that handles no input for that
+   * long concludes that its process has stalled, as in a long garbage collection (hazard H28).
    */
   private long contactDeadlineNanos() {
     long oldest = replica.nowNanos;

@@ -63,8 +63,8 @@ final class ReadIndex {
   }
 
   /**
-   * Starts a read. The resulting {@link Effect.ReadReady} has the index to wait for, and the time
-   * by which the read must be served.
+   * Starts a read. The resulting {@link Effect.ReadReady} has the index to wait for, and, for a
+   * lease read, the lease's end, by which the read must be served.
    *
    * @param lease whether the read may skip the round while the leader has a lease
    */

@@ -104,8 +104,9 @@ final class ReplicaState {
    * <p>The voter must also be this incarnation (hazard H50): the latest membership that contains
    * the node has registered it, or no member is registered yet. In a membership not known to be
    * committed, the outgoing voters of a joint configuration do not count: the node may be among
-   * them because of its earlier incarnation; see {@link MembershipReconciler}. Otherwise the
-   * previous membership has the node among its incoming voters.
+   * them because of its earlier incarnation; a joint change demotes a voter that has lost its data
+   * to a learner (see {@link MembershipReconciler}). Any other outgoing voter still qualifies, as a
+   * voter of the previous membership.
    *
    * <p>A replica that was notified of its removal may not campaign either.
    */
@@ -124,8 +125,8 @@ final class ReplicaState {
    * </pre>
    *
    * <p>n3 has the log and refuses. Once the group is initialised, a moment after its first
-   * election, a quorum of registered voters is enough. Replicas without an incarnation always need
-   * only a quorum.
+   * election, a quorum of registered voters is enough. A replica whose incarnation is 0 has no id
+   * to register, and always needs only a quorum.
    */
   boolean needsAllVotes() {
     return identity.incarnation() != 0 && !memberships.effective().isInitialised();

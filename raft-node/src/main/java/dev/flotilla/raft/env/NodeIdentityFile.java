@@ -13,9 +13,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The {@code IDENTITY} file, which records the owner of a node's data directory (hazard H50 in
- * docs/internals/hazards.md) and the directory's format version. The file has a few lines of text,
- * the last of which is a checksum.
+ * The {@code IDENTITY} file, which records the cluster and node to which a data directory belongs
+ * (hazard H50 in docs/internals/hazards.md) and the directory's format version. The file has a few
+ * lines of text, the last of which is a checksum.
  *
  * <p>The file also distinguishes a new directory from one that lost its log. It says {@code state
  * new} until the log is created, and {@code state ready} from then on. A ready directory without a

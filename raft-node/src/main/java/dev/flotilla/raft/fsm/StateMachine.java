@@ -148,7 +148,7 @@ public interface StateMachine extends AutoCloseable {
 
     /**
      * Returns whether nothing is unfinished. The lock time is checked too, because a transaction
-     * that spans several log entries may hold a lock that covers no key.
+     * that spans several log entries is recorded in a slot before it has locked any key.
      */
     public boolean isEmpty() {
       return locks == 0 && decisions == 0 && lockedSinceMillis == 0;

@@ -53,8 +53,8 @@ final class BatchWriter {
   private boolean dirty;
 
   /**
-   * Whether a batch has been written since the last sync, which proves to recovery that the sync
-   * completed.
+   * Whether a batch has been written since the last sync. The {@code syncedBelow} in that batch's
+   * header proves to recovery that the sync completed.
    */
   private boolean sealed;
 

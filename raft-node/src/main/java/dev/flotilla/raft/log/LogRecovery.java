@@ -16,11 +16,11 @@ import org.slf4j.LoggerFactory;
  * log consists of numbered, checksummed batches of records. An invalid batch is a torn tail unless
  * a later batch proves that it had been synced; see the package description.
  *
- * <p>The records of the last sync are held back, because they may exist only in the kernel's cache.
- * The caller writes them to a new segment, syncs, and then {@linkplain #dropMovedTail removes the
- * old copy}. The new segment begins with the number of the first batch that it replaces, which
- * supersedes the batches from that number on in older segments. So a crash at any moment leaves a
- * complete old or new copy.
+ * <p>The records of the last sync are held back from the replay, because they may exist only in the
+ * kernel's cache. {@link WriteAheadLog} writes them to a new segment, syncs, and then {@linkplain
+ * #dropMovedTail removes the old copy}. The new segment begins with the number of the first batch
+ * that it replaces, which supersedes the batches from that number on in older segments. So a crash
+ * at any moment leaves a complete old or new copy.
  */
 final class LogRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(LogRecovery.class);
@@ -39,8 +39,8 @@ final class LogRecovery {
   private int previousCrc;
 
   /**
-   * The records of the last sync, without checkpoints. The following fields describe its first
-   * batch: number, file position and previous checksum.
+   * The records of the last sync, which are not replayed yet, without checkpoints. The following
+   * fields describe that sync's first batch: number, file position and previous checksum.
    */
   private final List<LocatedRecord> held = new ArrayList<>();
 

@@ -249,8 +249,8 @@ public final class LogRepair implements AutoCloseable {
         }
         next++;
       }
-      // Crash recovery rewrites the last batches to a new segment, so the next segment supersedes
-      // the batches from its first batch number on.
+      // At startup, a node copies its last batches to a new segment, because they may not have been
+      // synced. The next segment therefore supersedes the batches from its first batch number on.
       long limit = firstOfNext == null ? Long.MAX_VALUE : firstOfNext.number();
       long position = LogFormat.SEGMENT_HEADER_BYTES;
       while (nextBatch < limit) {

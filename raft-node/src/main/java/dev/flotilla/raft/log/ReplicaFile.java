@@ -21,9 +21,9 @@ import org.slf4j.LoggerFactory;
  * every promise that the replica made.
  *
  * <p>The record is written when term, vote or identity change, which is rare, and always before the
- * log's own record of the same hard state. So the log's term and vote are never newer (hazard H13
- * in docs/internals/hazards.md), and no message reveals them before both are on disk (hazards H10,
- * H11).
+ * same term and vote are appended to the write-ahead log. So the log's term and vote are never
+ * newer (hazard H13 in docs/internals/hazards.md), and no message reveals them before both are on
+ * disk (hazards H10, H11).
  *
  * <pre>
  * 0 magic u32 | 4 crc32c u32 of bytes 8..72 | 8 version u32 | 12 node u32 | 16 node incarnation u64
@@ -32,8 +32,9 @@ import org.slf4j.LoggerFactory;
  * </pre>
  *
  * <p>An incarnation is a replica's random id, which changes when the replica loses its data. The
- * replica is then rejoining until its group has registered the new id. The node incarnation is the
- * random id of the node's data directory. This class is not thread-safe.
+ * replica is then rejoining (it neither votes nor campaigns) until its group's membership records
+ * the new id. The node incarnation is the random id of the node's data directory. This class is not
+ * thread-safe.
  */
 public final class ReplicaFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaFile.class);

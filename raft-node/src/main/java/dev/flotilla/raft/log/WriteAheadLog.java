@@ -139,8 +139,9 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Returns whether the directory holds a log, or the salvage of a damaged log was interrupted
-   * while replacing it. A node that once had a log and finds none has lost it.
+   * Returns whether the directory holds a log. A damaged log also counts while {@link LogRepair}
+   * has not finished replacing it with its intact parts. A node that once had a log and finds none
+   * has lost it.
    */
   public static boolean exists(Disk disk, String directory) throws IOException {
     return LogRepair.isReplacing(disk, directory)
@@ -354,7 +355,7 @@ public final class WriteAheadLog implements AutoCloseable {
     if (active.end() >= prepareAt) {
       reservedSpace.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;
-      // The new file is filled with zeros, in writes sized to suit the active segment's batches.
+      // zeroFill() selects the size of the writes that fill the new file with zeros.
       allocator.prepare(
           active.sequence + 1, LogFormat.align(options.segmentBytes() + slack), active.zeroFill());
       prepareAt = active.end() + Math.max(1, options.segmentBytes() / RETRY_DIVISOR);

@@ -33,10 +33,10 @@ final class ClientIngress {
   static final long MAX_TIMEOUT_MILLIS = 600_000;
 
   /**
-   * The amount by which an internal request may exceed the size limit. The control plane sends
-   * whole stored records, which are larger than the commands that created them. The record of a
-   * prepared transaction's locks may have 4.5 MiB and 16,384 keys, regardless of the value size
-   * limit.
+   * The amount by which an internal request may exceed the size limit. To migrate slots, the
+   * control plane sends whole stored records, which are larger than the commands that created them.
+   * The record of a prepared transaction's locks may have 4.5 MiB and 16,384 keys, regardless of
+   * the value size limit.
    */
   private static final int INTERNAL_EXTRA_BYTES = 6 << 20;
 

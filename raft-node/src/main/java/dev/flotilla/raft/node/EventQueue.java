@@ -14,9 +14,9 @@ import java.util.List;
  * others, so that no flood delays a heartbeat by more than one pass (hazard H26 in
  * docs/internals/hazards.md).
  *
- * <p>Messages from peers beyond the limit are dropped, as if lost. Client requests are limited
- * before they get here, by {@link ClientIngress}. Internal events need no limit: each completes
- * work that the loop started.
+ * <p>Messages from peers are dropped, as if lost, if more than {@code maxPeerBytes} would be
+ * queued. Client requests are limited before they get here, by {@link ClientIngress}. Internal
+ * events need no limit: each completes work that the loop started.
  */
 public final class EventQueue implements ApplyEvent.Listener {
   static final long MAX_PEER_BYTES_PER_PASS = 8L << 20;

@@ -44,6 +44,7 @@ import java.util.function.Supplier;
  * them with a ReadIndex round and resumes writing.
  *
  * <p>Each group has a replicated wall clock, which timestamps its log entries and never goes back.
+ * That clock therefore stays ahead after the voters' clocks were set too far ahead.
  */
 final class NodeBackup implements BackupHandler {
   private record Applied(long index, long stateHash) {}

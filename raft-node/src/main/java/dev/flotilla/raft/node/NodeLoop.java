@@ -192,8 +192,8 @@ public final class NodeLoop {
   }
 
   /**
-   * Handles the control events. Each is removed only once it is handled, so that {@link #abandon}
-   * can refuse the rest after a failure.
+   * Handles the control events, such as admin requests and peer disconnects. Each is removed only
+   * once it is handled, so that {@link #abandon} can refuse the rest after a failure.
    */
   private void handleEvents() {
     while (!input.events.isEmpty()) {
@@ -313,7 +313,8 @@ public final class NodeLoop {
   private void peerDisconnected(int node) {
     for (Replica replica : replicas.values()) {
       if (replica.hasMember(node)) {
-        // If the leader is lost, a node whose JVM is less warmed up lets the others campaign first.
+        // If the lost peer was the leader and this node started much later, other followers
+        // campaign first, because a JVM that has not warmed up makes a slow leader.
         replica.step(new Input.PeerUnreachable(node, context.isLessWarmedUpThan(node)));
       }
     }
@@ -406,7 +407,8 @@ public final class NodeLoop {
     }
     quiet &= wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
     // Without writes no group reaches its compaction threshold, so a quiet node would keep its
-    // files forever. Above the limit, even entries that a backup has yet to archive are given up.
+    // files forever. Compaction normally keeps the entries that a backup has yet to archive, but
+    // gives them up if the log exceeds maxWalBytes.
     long limit = context.options.limits().maxWalBytes();
     long size = wal.sizeBytes();
     if (size <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {

@@ -52,8 +52,8 @@ final class PeerSet {
    *
    * @param active the replicas that this iteration has visited, and whose members may thus have
    *     changed
-   * @param awaitedNow the nodes that pending membership changes need a connection to. Only those
-   *     with a known address are dialed
+   * @param awaitedNow the nodes that an operator has asked to add to a group, whose leader adds a
+   *     node only once it is connected. Only those with a known address are dialed
    */
   void refresh(
       Collection<Replica> replicas, ActiveReplicas active, Set<Integer> awaitedNow, long nowNanos) {

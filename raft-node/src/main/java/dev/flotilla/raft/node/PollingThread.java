@@ -37,8 +37,9 @@ public final class PollingThread {
   }
 
   /**
-   * Signals that work has arrived. A running pass sees only the flag; a parked thread is unparked.
-   * Each side writes its flag before it reads the other's, so no signal is lost.
+   * Signals that work has arrived, so that another pass runs without delay. This method writes
+   * {@code signalled} before it reads {@code parked}, and {@link #park} does the reverse, so no
+   * signal is lost.
    */
   public void wake() {
     signalled = true;

@@ -5,7 +5,7 @@ import java.util.Arrays;
 
 /**
  * The 99th percentile of the durations recorded in the last 30 to 60 seconds. The window is longer
- * if calls are rare. Not thread-safe.
+ * if {@link #p99Nanos}, which advances it, is rarely called. Not thread-safe.
  */
 final class RecentPercentile {
   private static final long ROTATION_NANOS = 30_000_000_000L;

@@ -93,8 +93,8 @@ final class ReplicaCopier {
 
   private void begin() {
     long incarnation = replica.directory.identity().incarnation();
-    // A request that names an earlier copy asks to delete the replica if it is unchanged since, and
-    // to keep the new copy permanently.
+    // A recovery first takes a temporary copy of a replica. A second request names that copy, and
+    // asks to delete the replica if it is unchanged since, keeping a new copy permanently.
     @Nullable ReplicaCopy earlierCopy = request.stopIfEqualTo();
     if (earlierCopy != null
         && (earlierCopy.getIncarnation() != incarnation

@@ -46,8 +46,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An incarnation is a replica's random id, which changes when the replica loses its data. A seed
  * is an uploaded initial state from which a group is bootstrapped, as in a restore. Committing a
- * seed makes it replace the group's replica whenever that opens, even after a crash, until the
- * bootstrap is finished.
+ * seed durably records the decision to use it. From then until the bootstrap is finished, opening
+ * the group's replica recreates it from the seed, even after a crash.
  */
 final class ReplicaSet {
   private static final Logger log = LoggerFactory.getLogger(ReplicaSet.class);
@@ -248,7 +248,7 @@ final class ReplicaSet {
     }
     List<CompletableFuture<Boolean>> bootstraps = new ArrayList<>();
     for (ReplicaSpec spec : waiting) {
-      // asNew() has set the flag only if this node is one of the group's initial members.
+      // isNew() is true after asNew() only if this node is one of the group's initial members.
       if (spec.isNew()) {
         bootstraps.add(new CompletableFuture<>());
         open(spec, bootstraps.getLast());

@@ -173,8 +173,8 @@ public final class NodeRecovery {
     SnapshotStore store = new SnapshotStore(env.disk(), directory.snapshotsPath(), spec.group());
     StateMachine machine = StateRecovery.openMachine(spec, directory);
     try {
-      // A seed is committed from the decision to bootstrap from it until that has finished. Its
-      // base is its log position.
+      // If a bootstrap from a seed has begun but not finished, install the seed's state.
+      // committedBase returns the log position of such a seed.
       Optional<SnapshotMeta> seed = Seeds.committedBase(env.disk(), spec.group());
       if (seed.isPresent()) {
         StateRecovery.install(
@@ -249,8 +249,9 @@ public final class NodeRecovery {
       try {
         spec = joinOnlyIfDeleted(spec);
         ReplicaDirectory directory = walRecovery.openOrCreateDirectory(spec, inWal);
-        // If the replica was flagged because its log differs from that of a quorum, the state must
-        // be discarded first, which requires the WAL and so happens in finish().
+        // If this replica's log was earlier found to conflict with entries that a quorum shares,
+        // its state is corrupt and must be discarded before it is opened. That requires the WAL,
+        // and so happens in finish().
         state = directory.isLogDiverged() ? null : openState(spec, directory);
       } catch (IOException | RuntimeException e) {
         abandon(e);

@@ -19,7 +19,8 @@ import org.slf4j.LoggerFactory;
  * Opens one group's state machine and reconciles it with the log. The {@code base} of a snapshot is
  * its last entry, and that of the log is the entry before its first.
  *
- * <p>A crash leaves one kind of gap: the log was reset to a snapshot that the state machine has not
+ * <p>A gap means that the log does not continue from the state machine's last applied entry. A
+ * crash leaves only one kind: the log was reset to a snapshot that the state machine has not
  * installed. The snapshot is then installed again. Other gaps are closed from the log or from an
  * intact snapshot. If neither is possible, data is lost and the replica takes a new incarnation (a
  * new random id, under which it rejoins its group). Its log then restarts at the state's position

@@ -13,10 +13,10 @@ import java.util.concurrent.TimeUnit;
 /**
  * Computes, without side effects, the age of the backups in each target (backup storage location)
  * and whether they are overdue. A target is written either continuously by the backup service, or
- * by individual backups. A target reports the time of its newest complete backup ({@code
- * backupMillis}) and of its newest restore point ({@code restorableMillis}), which archived log
- * entries can make later. Both come from a wall clock that the metadata group replicates through
- * its log.
+ * by individual backups. The process that writes a target reports the time of its newest complete
+ * backup ({@code backupMillis}) and of its newest restore point ({@code restorableMillis}), which
+ * archived log entries can make later. Both are times on the metadata group's clock, which advances
+ * with the timestamps that the group's leader puts on log entries.
  *
  * @param groupMillis the current time of that clock, if this node hosts the group. This time takes
  *     precedence over the node's wall clock, which may be wrong
@@ -38,7 +38,7 @@ record BackupAges(
 
   private static final long CLOCK_SKEW_MILLIS = 5_000;
 
-  /** The timestamp that a backup process reports when its target has lost everything. */
+  /** The timestamp that a backup process reports when its target no longer has any backup. */
   private static final long NO_TIMESTAMP = 1;
 
   private record EvaluatedTarget(long restorableMillis, BackupTargetStatus status) {

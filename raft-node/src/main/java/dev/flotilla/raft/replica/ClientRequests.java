@@ -126,7 +126,7 @@ final class ClientRequests {
         && !(context.disk.hasHalfTheReserve(context.nowNanos) && stateMachine.leadsToSpace(bytes));
   }
 
-  /** Accepts one request from the queue, or refuses it. */
+  /** Accepts or refuses a newly arrived request. */
   void add(ClientCall call) {
     if (call.isExpired(context.nowNanos)) {
       refuse(call, ErrorCode.ERROR_CODE_TIMEOUT, "the request waited too long and was dropped");
@@ -139,8 +139,8 @@ final class ClientRequests {
     }
     if (term == 0 && call.minIndex() == 0) {
       // This replica is waiting for a restore or a leader. Its empty state would report every key
-      // as absent. A read with a minimum index is safe, because it waits until that index is
-      // applied.
+      // as absent. A read is safe if the client has set minIndex, because it then waits until that
+      // log index is applied.
       refuse(call, ErrorCode.ERROR_CODE_UNAVAILABLE, "this replica has no data yet");
       return;
     }

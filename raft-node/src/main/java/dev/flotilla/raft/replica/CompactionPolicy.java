@@ -139,8 +139,8 @@ final class CompactionPolicy {
   }
 
   /**
-   * Returns whether the last compaction was forced and is still postponed by a snapshot transfer to
-   * a follower. Another flush would then free nothing.
+   * Returns whether the last compaction was forced but has not happened yet, because compaction
+   * waits while a snapshot is being sent to a follower. Another flush would then free nothing.
    */
   boolean isForcedCompactionPending(GroupLog log) {
     return forced && log.base().index() < requestedIndex;

@@ -30,8 +30,9 @@ public final class DiskSpaceMonitor {
   private static final int CRITICAL_DIVISOR = 4;
 
   /**
-   * Below this multiple of the reserve, a node does not take over the leadership from a node whose
-   * disk is full. The hysteresis prevents flapping.
+   * The multiple of the reserve below which free space counts as low. A leader whose disk is full
+   * transfers its leadership, but not to a node that is low on space. The hysteresis prevents
+   * flapping.
    */
   private static final int LOW_FACTOR = 2;
 

@@ -26,7 +26,7 @@ final class ElectionRateLimiter {
   }
 
   /**
-   * Reserves and returns the time at which the caller may start an election. Times are assigned in
+   * Reserves and returns the time at which a replica may start an election. Times are assigned in
    * call order.
    */
   long reserve(long nowNanos) {

@@ -27,8 +27,8 @@ public final class LogRetention {
   private SortedMap<String, TargetRecord> targets = new TreeMap<>();
 
   /**
-   * The id of the group whose clock timestamps the backups. Each group replicates a wall clock
-   * through its log.
+   * The id of the group whose clock timestamps the backups. A group's clock advances with the
+   * timestamps that its leader puts on log entries.
    */
   private int clockGroup;
 

@@ -211,9 +211,10 @@ final class MemberChange {
   }
 
   /**
-   * Waits for a connection to the new node, and fails the change after a timeout. A new node dials
-   * the nodes in its configuration, and this node dials only a configured or registered address.
-   * The address in the request is unverified, so the group's data must not be sent there.
+   * Waits for a connection to the new node, and fails the change after a timeout. The address in
+   * the request is unverified, so the group's data must not be sent there. Instead, either the new
+   * node dials this one, or this node dials an address that it knows from its configuration or the
+   * cluster's metadata.
    */
   private void awaitConnection() {
     connectionAwaited = true;

@@ -78,7 +78,11 @@ public final class MembershipChanges {
     }
   }
 
-  /** Returns the nodes whose connection a change waits for. */
+  /**
+   * Returns the nodes that are to be added to a group but have no connection to this node yet. A
+   * leader proposes a new member only once it is connected, because the address in the operator's
+   * request is unverified, and the group's data must not be sent there.
+   */
   public Set<Integer> awaitedNodes() {
     if (running.isEmpty()) {
       return Set.of();

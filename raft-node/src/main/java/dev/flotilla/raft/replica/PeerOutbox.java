@@ -77,9 +77,10 @@ public final class PeerOutbox {
   /**
    * Queues a message.
    *
-   * @param incarnation the sending replica's random id
-   * @param groupMillis the group's replicated wall-clock time for heartbeats and vote replies, and
-   *     otherwise 0
+   * @param incarnation the sending replica's random id, which tells it apart from a predecessor
+   *     that lost its data
+   * @param groupMillis for heartbeats and vote replies, the sending replica's reading of the clock
+   *     that timestamps the group's log entries; otherwise 0
    */
   void add(int group, Effect.Send send, long incarnation, long groupMillis) {
     Message message = send.message();

@@ -6,7 +6,8 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
  * The status of the sending node, which is piggybacked on every {@link MessageBatch}.
  *
  * @param wallMillis the sender's wall-clock time, or 0 if unknown
- * @param keepAlive whether the batch replaces the heartbeats of all idle groups
+ * @param keepAlive whether the batch is a keep-alive: idle groups pause their Raft heartbeats, and
+ *     rely on this one message per node to know that it is up
  */
 public record PeerReport(long wallMillis, boolean diskLow, boolean keepAlive, int uptimeMillis) {
   public static final PeerReport NONE =

@@ -125,7 +125,7 @@ public final class Replica implements Effects {
         new LeaderClock(
             context.clock,
             stateMachine.machine.clockMillis(),
-            // The group's time follows the latest time that a quorum's wall clocks have reached.
+            // Keys expire by the group's time, which follows the wall clocks of a quorum.
             () -> core.reachedByQuorum(context.wallClocks::millis));
     this.sender = new ReplicaSender(context, group, identity.incarnation(), leaderClock, metrics);
     this.rollCalls =
@@ -255,8 +255,8 @@ public final class Replica implements Effects {
       return;
     }
     step(new Input.Receive(message, incarnation));
-    // Adopt the time first: a heartbeat or vote reply confirms that this node has seen it. Ignore
-    // unknown nodes: a forged time could expire every key with a TTL.
+    // The leader takes our reply as proof that we have seen its time, so adopt that time now.
+    // Ignore unknown nodes: a forged time could expire every key with a TTL.
     if (leader == message.from() || core.knows(message.from(), incarnation)) {
       leaderClock.advanceTo(groupMillis);
     }
@@ -374,7 +374,7 @@ public final class Replica implements Effects {
             wakeProposalId, leaderClock.millis(), CommandFrame.encodeInternal(command.get())));
   }
 
-  /** Requires an applied entry of this term; until then the log may already hold the command. */
+  /** Waits for an applied entry of this term, as an old leader may have proposed the command. */
   private boolean mayProposeScheduled() {
     // Requests are delayed while a cut is taken.
     return isLeader() && !draining && !requests.isDelaying() && applyQueue.applied().term() == term;

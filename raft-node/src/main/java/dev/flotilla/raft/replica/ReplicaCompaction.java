@@ -41,8 +41,8 @@ public final class ReplicaCompaction {
 
   /**
    * Returns the compaction request for the Raft core, once the state is flushed up to {@code
-   * index}. A follower that receives a snapshot gets the estimated transfer time as extra time to
-   * catch up.
+   * index}. The request includes a snapshot's estimated transfer time, by which the core extends
+   * its retention of entries for a follower that receives one.
    *
    * @param snapshotBytes the size of the last snapshot, which may exceed {@code stateSize()},
    *     because that counts only the current keys and values
@@ -104,8 +104,8 @@ public final class ReplicaCompaction {
   }
 
   /**
-   * Compacts the log if that makes a stored snapshot obsolete, because the snapshot may hold
-   * long-deleted data.
+   * Compacts the log past a snapshot that is still on disk from an earlier transfer, so that the
+   * snapshot can be deleted. Its files may hold long-deleted data.
    */
   public void startIfSnapshotIsStale() {
     long applied = applyQueue.applied().index();

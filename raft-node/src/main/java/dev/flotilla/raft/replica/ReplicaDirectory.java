@@ -123,7 +123,7 @@ public final class ReplicaDirectory implements AutoCloseable {
 
   /**
    * Returns whether the replica is rejoining and has neither voted nor acknowledged entries yet.
-   * The stored flag is not sufficient, because it is cleared only at the first startup after the
+   * {@link #isRejoining} is not sufficient, because it stays true until the first startup after the
    * group has admitted the replica.
    */
   public boolean hasFreshRejoinIdentity() {

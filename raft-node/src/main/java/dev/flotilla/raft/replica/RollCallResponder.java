@@ -27,10 +27,10 @@ import org.jspecify.annotations.Nullable;
  * answered on the network threads, so they wait neither for the node's event loop nor for its
  * fsync.
  *
- * <p>This is safe only if no other party learns of a term, commit index, membership or time before
- * this class does. So the event loop {@linkplain #publish publishes} them before it carries out
- * each effect of the Raft core. Voters are identified by their incarnation, a random id that
- * changes when a replica loses its data.
+ * <p>This is safe only if no other party learns of a term, commit index, membership or reading of
+ * the group's clock before this class does. So the event loop {@linkplain #publish publishes} them
+ * before it carries out each effect of the Raft core. Voters are identified by their incarnation, a
+ * random id that changes when a replica loses its data.
  */
 public final class RollCallResponder {
   /**
@@ -134,7 +134,8 @@ public final class RollCallResponder {
 
   /**
    * Answers a roll call, from any thread. An empty request queries only a voter's term; any other
-   * is a query for the leader's state machine. The caller must flush the call's channel.
+   * is a query for the leader's state machine. The reply is buffered, so the caller must then flush
+   * the stream on which the request arrived.
    */
   public void answer(ClientCall call) {
     PublishedState current = published;
@@ -156,9 +157,9 @@ public final class RollCallResponder {
   }
 
   /**
-   * Answers once {@code commitIndex} is applied, because a client's watch may already have observed
-   * a committed entry. If the state machine cannot answer immediately on this thread, the query is
-   * queued for the thread that applies entries.
+   * Answers once {@code commitIndex} is applied. A client may already have seen a committed entry
+   * through a watch, and must not then read an older state. If the state machine cannot answer
+   * immediately on this thread, the query is queued for the thread that applies entries.
    */
   private void answerAsLeader(ClientCall call, Reply.Builder reply, long commitIndex) {
     Optional<byte[]> result =

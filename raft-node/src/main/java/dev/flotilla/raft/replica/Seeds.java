@@ -31,7 +31,7 @@ import java.util.regex.Pattern;
  * seeds/g7.incoming   being received; deleted at the next startup
  * seeds/g7.sealed     complete and durable
  * seeds/g7.founding   committed for bootstrap; replaces the group's replica whenever that opens
- * seeds/g7.founded    bootstrap finished; only SEED remains, until the sender discards it
+ * seeds/g7.founded    bootstrap finished; only SEED remains, until the restore or recovery ends
  * </pre>
  *
  * <p>A replica sends no message until its bootstrap has finished. So after a crash it can be

@@ -42,7 +42,7 @@ final class WakeSchedule {
 
   private long notBeforeNanos = Long.MIN_VALUE;
 
-  /** Records the state machine's position and its next wake-up. */
+  /** Records the state machine's applied index and its next wake-up. */
   void update(Optional<Wake> wake, long appliedIndex, long nowNanos) {
     if (proposedIndex != 0 && appliedIndex >= proposedIndex) {
       proposedIndex = 0;

@@ -16,12 +16,13 @@
  *   <li>The instruction to bootstrap a group that is added to a running cluster names the initial
  *       members by their incarnations. So it needs no {@code init}, and a wiped node cannot
  *       bootstrap the group a second time.
- *   <li>Messages from non-members are accepted only while there is no leader. The sender's commit
+ *   <li>Messages from non-members are accepted only while there is no leader. A non-member's commit
  *       index, snapshot and timestamp (which advances the clock by which keys expire) do not count
  *       until the log lists it as a member.
  * </ul>
  *
- * <p>On a full disk, committed entries wait for space, and votes use reserved space.
+ * <p>On a full disk, committed entries are not applied until there is space. Votes can still be
+ * stored, because the node keeps a ballast file that it then deletes.
  */
 @NullMarked
 package dev.flotilla.raft.replica;

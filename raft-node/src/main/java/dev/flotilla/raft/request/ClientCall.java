@@ -42,8 +42,9 @@ public final class ClientCall {
     /** A query answered from the state this replica has. */
     STALE_QUERY,
     /**
-     * A query that is part of a ReadIndex-style quorum check, which the client performs itself.
-     * Such a query bypasses the event loop.
+     * A query that a caching client sends to a majority of the voters itself, to confirm the leader
+     * as in ReadIndex and learn which cached keys have changed. Such a query bypasses the event
+     * loop.
      */
     ROLL_CALL
   }
@@ -173,8 +174,8 @@ public final class ClientCall {
     byte[] query = takeBody().toByteArray();
     if (kind == Kind.ROLL_CALL) {
       if (replyFields != null && replyFields.getGroupMillis() < machine.clockMillis()) {
-        // Entries with later timestamps were applied while this call waited, so report the latest
-        // one.
+        // A roll call's reply reports the group's time, which the timestamps of applied entries
+        // have advanced while this call waited.
         replyFields = replyFields.toBuilder().setGroupMillis(machine.clockMillis()).build();
       }
       return machine.rollCall(query);

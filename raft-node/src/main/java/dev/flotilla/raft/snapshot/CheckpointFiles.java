@@ -34,7 +34,8 @@ public final class CheckpointFiles {
   }
 
   private static SnapshotFile describe(DiskFile file, String name) throws IOException {
-    // False means that the bytes are only read, and not written back.
+    // With true, the reader would also overwrite the file with its own bytes, which is needed only
+    // to make them dirty again after a failed sync.
     ChecksumReader reader = new ChecksumReader(file, false);
     reader.advance(Long.MAX_VALUE);
     return reader.describe(name);

@@ -318,7 +318,8 @@ final class OutgoingTransfer implements AutoCloseable {
       lastSentNanos = nowNanos;
       context.rateLimiter().take(data.size());
       long maxDelayNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
-      // Charging the background budget (no work time, only bytes) returns the delay to observe.
+      // spend() charges the background budget with a duration of work (here 0) and the bytes sent,
+      // and returns how long the next chunk should wait.
       throttledUntilNanos =
           nowNanos + Math.min(context.backgroundBudget().spend(0, data.size()), maxDelayNanos);
       inFlight.addLast(new SentChunk(next, nowNanos, inFlight.size() + 1));

@@ -42,7 +42,7 @@ final class SnapshotCheck implements AutoCloseable {
         if (!disk.exists(path)) {
           return Verdict.DAMAGED;
         }
-        // False means that the bytes are only read, and not written back.
+        // False makes the reader leave the file unmodified.
         reader = new ChecksumReader(disk.open(path, Disk.OpenMode.READ), false);
       }
       // Each file costs at least one byte, so that many empty files are not checked in one step.

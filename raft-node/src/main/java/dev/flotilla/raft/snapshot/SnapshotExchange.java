@@ -193,8 +193,8 @@ public final class SnapshotExchange {
   }
 
   /**
-   * Accepts the group's snapshots only from this leader. Other senders could fill the disk or
-   * shadow valid snapshots. Thread-safe.
+   * Accepts the group's snapshots only from this leader. Other senders could fill the disk or store
+   * a bogus snapshot that looks newer than the valid ones. Thread-safe.
    *
    * @param leader the leader's node id, or 0 to accept no snapshots
    */

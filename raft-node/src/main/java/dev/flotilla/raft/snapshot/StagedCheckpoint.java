@@ -45,7 +45,7 @@ public final class StagedCheckpoint implements AutoCloseable {
 
   private long read(String name, long budgetBytes) throws IOException {
     if (reader == null) {
-      // The argument false makes the reader only read the bytes, and not write them back.
+      // False means that the file is only read.
       reader = new ChecksumReader(disk.open(directory + "/" + name, Disk.OpenMode.READ), false);
       reader.file.sync();
     }

@@ -52,7 +52,10 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   private final Supplier<List<String>> oldClients;
   private final HealthSource health;
 
-  /** Discovers the balancers and any supervisor process from their status requests. */
+  /**
+   * Remembers the balancers that request this node's status. The supervisor of a local cluster (the
+   * {@code flotilla up} process) reports its failing tasks in such requests too.
+   */
   private final RecentBalancers balancers = new RecentBalancers(System::nanoTime);
 
   AdminService(

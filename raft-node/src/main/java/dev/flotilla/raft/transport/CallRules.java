@@ -33,8 +33,9 @@ public interface CallRules {
   }
 
   /**
-   * Returns whether the control plane has planned any membership changes. An otherwise untrusted
-   * caller may then request the changes for which {@link #isPlanned} returns true.
+   * Returns whether the cluster's automatic replica placement has planned any membership changes.
+   * Without TLS, a node by default accepts membership changes only from its own machine, but
+   * accepts those for which {@link #isPlanned} returns true from anywhere.
    */
   default boolean hasPlannedChanges() {
     return false;

@@ -119,7 +119,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
 
   @Override
   public void layout(LayoutRequest request, StreamObserver<ClusterLayout> response) {
-    // With false, the replicas compute no hash of their state.
+    // The status supplies the groups' current members. The argument false omits the checksums of
+    // the replicas' data, which are slow to compute.
     node.status(false)
         .whenComplete((status, failure) -> {
           response.onNext(
@@ -149,8 +150,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
     private volatile int level = -1;
 
     /**
-     * Whether the client is an application that connects directly. Health reports track such
-     * requests.
+     * Whether the client is an application rather than a balancer or a node. Its requests are also
+     * passed to {@code health}, which gathers statistics for this node's health reports.
      */
     private boolean bypassesBalancer;
 

@@ -36,8 +36,8 @@ import org.slf4j.LoggerFactory;
  * up to a limit: a node that joins a group, or has not learned of its removal, needs such a
  * connection.
  *
- * <p>The receiver is notified of a peer's connection before the first message, and of its end after
- * the last, for the Raft stream only.
+ * <p>The {@code Receiver} passed to {@link #start} is notified of a peer's connection before the
+ * first message, and of its end after the last, for the Raft stream only.
  */
 public final class GrpcTransport implements Transport {
   private static final Logger log = LoggerFactory.getLogger(GrpcTransport.class);

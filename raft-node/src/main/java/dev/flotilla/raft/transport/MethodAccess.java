@@ -93,7 +93,8 @@ final class MethodAccess implements ServerInterceptor {
           allow(CutsGrpc.getReleaseMethod(), NODE),
           allow(BackupSourceGrpc.getTakeCutMethod(), BACKUP, ADMIN),
           allow(BackupSourceGrpc.getReadLogMethod(), BACKUP, ADMIN),
-          // These methods access the metadata group's record of backup progress and leases.
+          // These methods access the metadata group's record of how far backups have got, and of
+          // which process may write them.
           allow(BackupSourceGrpc.getReadRecordMethod(), BACKUP, ADMIN),
           allow(BackupSourceGrpc.getUpdateRecordMethod(), BACKUP, ADMIN),
           // A balancer streams a checkpoint for etcd's snapshot call.
@@ -102,12 +103,14 @@ final class MethodAccess implements ServerInterceptor {
           allow(BackupSourceGrpc.getReadCheckpointMethod(), BACKUP, ADMIN, BALANCER),
           allow(BackupSourceGrpc.getKeepCheckpointMethod(), BACKUP, ADMIN, BALANCER),
           allow(BackupSourceGrpc.getCloseCheckpointMethod(), BACKUP, ADMIN, BALANCER),
-          // On Kubernetes operators call from a balancer's pod.
+          // Bootstrap creates the groups of a new cluster. On Kubernetes, operators call it from a
+          // balancer's pod, with that balancer's certificate.
           allow(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 
   /**
    * Methods restricted to local callers without TLS. Bootstrap is exempt: it affects only nodes
-   * without data, and the first election needs all voters, so a bogus call cannot harm data.
+   * without data, and a newly created group elects its first leader only unanimously, so any voter
+   * that still has data defeats a bogus call.
    */
   private static final Set<String> LOCAL_ONLY_METHODS =
       Set.of(

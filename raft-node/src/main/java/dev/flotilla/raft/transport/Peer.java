@@ -131,7 +131,8 @@ final class Peer {
     messages.allowDials();
     bulk.allowDials();
     pulses.allowDials();
-    // Both nodes dial, but the one with the higher id does so later and less often.
+    // Both nodes dial, because a joining node knows no member until one has contacted it. The node
+    // with the higher id dials later and less often.
     boolean dialsFirst = self < node;
     dialers =
         List.of(

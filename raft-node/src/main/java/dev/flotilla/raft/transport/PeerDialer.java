@@ -193,8 +193,9 @@ final class PeerDialer<M extends MessageLite> {
     }
 
     /**
-     * Starts the handshake only once connected. A pending handshake can make this node reject a
-     * stream that the peer dials, which a hanging connection attempt must not cause.
+     * Starts the handshake only once connected. If both nodes dial at the same time, only one
+     * stream is kept, so a node that has begun a handshake may reject the peer's stream. A
+     * connection attempt that hangs must not have that effect.
      */
     private void onReady() {
       if (!connected) {

@@ -69,8 +69,8 @@ final class PeerDistance {
   /**
    * Stops pulses if no ping was answered on this connection, because the peer may have been
    * downgraded to a release that mistakes a pulse for a regular heartbeat. The peer may also just
-   * be slow, so it remains distant, and leaders keep the extra log entries that they retain for
-   * distant followers.
+   * be slow, so it still counts as distant. Leaders then go on retaining the log entries that it
+   * lacks, which spares it a snapshot transfer between data centres.
    */
   private synchronized void checkResponsive(RoundTrip measurement) {
     if (roundTrip == measurement && slowReplies == 0) {

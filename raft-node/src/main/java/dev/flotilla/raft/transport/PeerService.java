@@ -45,7 +45,10 @@ final class PeerService extends PeerGrpc.PeerImplBase {
     return new UnidentifiedStream<>(new StreamType.Bulk(), Peer::bulk, outgoing);
   }
 
-  /** Passes a stream's messages to the peer's link, once the first message has named the peer. */
+  /**
+   * Passes a stream's messages to the peer's link (this node's connection state for that peer and
+   * stream type), once the first message has named the peer.
+   */
   private final class UnidentifiedStream<M extends MessageLite> implements StreamObserver<M> {
     private final StreamType<M> type;
     private final Function<Peer, PeerLink<M>> link;

@@ -42,8 +42,9 @@ public final class RecentBalancers {
       supervisorFailures = Tasks.sanitize(request.getFailingTasksList());
       supervisorNanos = nanoTime.getAsLong();
     }
-    // Release 0.1 does not identify the caller. Its balancers are recognized because they poll the
-    // node's event log, although its command-line tools do so too in watch mode.
+    // Release 0.1 does not say which program sent a status request. Its balancers are recognized
+    // because they poll the node's event log, although its command-line tools do so too in watch
+    // mode.
     Program caller = request.getCaller();
     if (request.hasCaller() ? !caller.getBalancer() : request.getEventsAfter() == 0) {
       return;

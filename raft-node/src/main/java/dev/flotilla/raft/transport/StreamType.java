@@ -26,8 +26,9 @@ sealed interface StreamType<M extends MessageLite> {
   Optional<Hello> extractHello(M message);
 
   /**
-   * Returns the number of items that the message delivers to this node's {@link Receiver}. A
-   * keep-alive, which replaces the heartbeats of all idle groups, counts as one.
+   * Returns the number of items that the message delivers to this node's {@link Receiver}. Idle
+   * groups pause their heartbeats, and their node sends a single keep-alive instead, which counts
+   * as one item.
    */
   int count(M message);
 

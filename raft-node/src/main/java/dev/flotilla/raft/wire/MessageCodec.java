@@ -129,8 +129,8 @@ public final class MessageCodec {
   }
 
   /**
-   * Decodes a message, or returns empty if its body is unknown or malformed. The caller counts such
-   * a message and treats it as lost.
+   * Decodes a message, or returns empty if its body is unknown or malformed. The receiving node
+   * counts such a message and treats it as lost.
    */
   public static Optional<Message> decode(RaftMessage message) {
     int from = message.getFrom();

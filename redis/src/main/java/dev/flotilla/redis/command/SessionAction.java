@@ -16,7 +16,10 @@ public enum SessionAction implements CommandTrait {
   /** Deletes the keys of the selected database in batches. */
   FLUSH_DATABASE,
   FLUSH_ALL_DATABASES,
-  /** Waits for this balancer's pending subscription changes on the channel before publishing. */
+  /**
+   * Waits for the SUBSCRIBE and UNSUBSCRIBE commands on the channel that this balancer has received
+   * but not yet confirmed, so that the message cannot overtake them.
+   */
   PUBLISH,
   /**
    * Waits until the other balancers' subscriber counts have been fetched, so that the reply covers

@@ -22,8 +22,9 @@ public enum TimeScale {
   }
 
   /**
-   * Returns the Unix time in milliseconds that a value of 0 represents. The clock is consulted only
-   * for relative times, because doing so may require a read from the cluster.
+   * Returns the Unix time in milliseconds that a value of 0 represents. {@code nowMillis} is called
+   * only for relative times, because keys expire by the Raft groups' clock, and reading that may
+   * take a request.
    */
   public long origin(LongSupplier nowMillis) {
     return relative ? nowMillis.getAsLong() : 0;

@@ -48,8 +48,8 @@ public final class CollectionReader {
     this.initialItem = initialItem;
     this.revision = revision;
     // The view fetches the pages of the collection's B+tree on demand: run() repeats an operation
-    // until no page is missing. The view also counts the changes of the root. The last argument
-    // generates version IDs for written pages.
+    // until no page is missing. The view also counts the changes of the root. The last argument is
+    // needed only for writing.
     this.view =
         new RemoteKey(
             cluster,

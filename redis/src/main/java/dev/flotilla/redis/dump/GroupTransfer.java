@@ -109,7 +109,7 @@ record GroupTransfer(KeyView view, ByteString key, StreamHeader initialHeader) {
   /**
    * Adds a group, a consumer or a pending entry to the stream. A call that needs an unloaded page
    * of the stream's B+trees skips validation and continues, to discover the other missing pages.
-   * The caller then fetches them and repeats the call.
+   * The import then fetches them from the cluster and repeats the call.
    */
   static void add(TreeStream stream, Element.GroupElement element) {
     StreamGroups groups = stream.groups();

@@ -33,9 +33,9 @@ import org.jspecify.annotations.Nullable;
  * (numbered sub-records of the key). A parent refers to a page by its number and its stamp, a
  * random ID of the page's version.
  *
- * <p>The view keeps its root as long as the pages it needs are unchanged, so that the positions of
- * elements remain stable. When a page has changed, the view adopts the new root, and rereads all
- * pages of the current step (one operation on the tree) together with that root.
+ * <p>This object keeps its root as long as the pages it needs are unchanged, so that the positions
+ * of elements remain stable. When a page has changed, this object adopts the new root, and rereads
+ * all pages of the current step (one operation on the tree) together with that root.
  */
 final class RemoteKey extends TreeView {
   private static final long CACHE_BYTES = 48 << 20;

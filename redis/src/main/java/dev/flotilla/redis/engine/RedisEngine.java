@@ -68,8 +68,8 @@ public final class RedisEngine {
    * Creates the engine.
    *
    * @param router sends each request to its group's leader
-   * @param cache the engine loop's read cache, which is kept current by roll calls (ReadIndex-style
-   *     quorum checks)
+   * @param cache the engine loop's read cache, named after its roll calls: ReadIndex-style quorum
+   *     checks, whose replies list the changed keys
    * @param environment the runtime services, whose {@code router()} holds the clock, timer and
    *     random generator
    * @param maxValueBytes supplies the cluster's value size limit, which may increase; called from

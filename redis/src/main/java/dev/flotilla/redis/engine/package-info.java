@@ -19,9 +19,9 @@
  * Pub/Sub message or an invalidation never overtakes an earlier reply on its connection.
  *
  * <p>The threads share only thread-safe caches, settings and counters, and the state whose changes
- * must take effect before a message could arrive: a client's permissions, the flags that the lanes
- * keep per connection ({@code JobSource}), and the set of keys with commands in flight ({@code
- * KeysInUse}).
+ * must take effect before a message could arrive: a client's permissions, whether a connection has
+ * closed or its pipeline has failed ({@code JobSource}), and the set of keys with commands in
+ * flight ({@code KeysInUse}).
  */
 @NullMarked
 package dev.flotilla.redis.engine;

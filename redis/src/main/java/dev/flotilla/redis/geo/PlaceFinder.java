@@ -20,8 +20,9 @@ final class PlaceFinder {
   private static final int SMALL_SCAN_SIZE = 1024;
 
   /**
-   * The CPU cost of computing one distance, as an equivalent number of bytes processed. Commands
-   * report such work so that expensive ones are moved to separate threads.
+   * The CPU cost of computing one distance, as an equivalent number of bytes processed. The
+   * balancer sums a command's costs, and moves an expensive command off the threads that short
+   * commands share.
    */
   private static final int DISTANCE_COST = 32;
 

@@ -105,7 +105,6 @@ final class FieldWrites {
     }
     events.add(KeyEvent.HSET);
     for (Options pairs = new Options(parsed.fields, 0); pairs.hasNext(); ) {
-      // A name or value is storable if it is within the size limit.
       ByteString name = requireWithinSizeLimit(context, pairs.next());
       ByteString value = requireWithinSizeLimit(context, pairs.next());
       if (parsed.deadline.isPresent()) {

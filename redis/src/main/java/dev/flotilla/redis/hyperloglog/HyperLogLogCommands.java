@@ -36,16 +36,16 @@ import org.jspecify.annotations.Nullable;
 public final class HyperLogLogCommands {
   /**
    * The CPU cost of processing all registers, however short the stored string is, as an equivalent
-   * number of bytes processed. Commands report such work so that expensive ones are moved to
-   * separate threads.
+   * number of bytes processed. The balancer sums a command's costs, and moves an expensive command
+   * off the threads that short commands share.
    */
   private static final int REGISTERS_COST = 4096;
 
   private HyperLogLogCommands() {}
 
   /**
-   * Registers the commands. The {@code READS_STRINGS} flag has their keys' values prefetched,
-   * however large they are.
+   * Registers the commands. Before a handler runs, the balancer prefetches the command's keys, but
+   * omits large values unless the command has {@code READS_STRINGS}.
    */
   public static void register(CommandTable.Builder table) {
     table

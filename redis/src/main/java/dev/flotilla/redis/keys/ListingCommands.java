@@ -28,15 +28,16 @@ import java.util.List;
  */
 public final class ListingCommands {
   /**
-   * The minimum COUNT of SCAN. The position behind each numeric cursor is stored in the cluster,
-   * which costs a write per call, so the minimum is higher than Redis's default of ten.
+   * The minimum COUNT of SCAN. The key at which each numeric cursor resumes is stored in the
+   * cluster, which costs a write per call, so the minimum is higher than Redis's default of ten.
    */
   private static final int MIN_SCAN_COUNT = 100;
 
   /**
-   * The minimum COUNT of SCAN in a script. A script is usually rerun from its start for each page
-   * of results that has to be fetched, which makes small pages expensive. Pages cannot be much
-   * larger, because scripts pass them to {@code unpack}, which Redis limits to about 8,000 values.
+   * The minimum COUNT of SCAN in a script. A script that needs a page of results usually does not
+   * wait: it is run again from its start once the page has arrived from the nodes. This makes small
+   * pages expensive. Pages cannot be much larger, because scripts pass them to {@code unpack},
+   * which Redis limits to about 8,000 values.
    */
   private static final int MIN_SCAN_COUNT_IN_SCRIPT = 1000;
 
@@ -76,7 +77,8 @@ public final class ListingCommands {
             "Returns a random key of the database.",
             (context, _) ->
                 Reply.bulk(
-                    // The pick uses short scans, each of the first keys with some prefix.
+                    // RandomKey descends through ever longer random prefixes. first() lists the
+                    // first keys under each.
                     new RandomKey(context.keyspace(context.database())::first, context.random())
                         .pick()),
             READONLY,

@@ -46,7 +46,7 @@ final class BatchDeadline {
   private boolean computeTimeExcluded;
   private int backoffs;
 
-  // The router's threads also access the following three fields.
+  // The threads that send and retry the batch's requests also access the following three fields.
   private volatile long startNanos;
   private volatile long lastContentionNanos;
   private volatile boolean hasFailed;

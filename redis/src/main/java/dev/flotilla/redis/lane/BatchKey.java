@@ -109,14 +109,15 @@ final class BatchKey {
   boolean needsValidation;
 
   /**
-   * Whether a client's command has read the key's stored state. A read-only batch needs no
-   * validation if all such keys come from one snapshot.
+   * Whether a client's command has read the key's stored state. A read-only batch need not check
+   * for concurrent changes if all such keys were read from one snapshot.
    */
   boolean observed;
 
   /**
    * Whether a client with CLIENT TRACKING enabled has read a version that this run wrote, so that
-   * the commit must obtain that version's revision.
+   * the commit must obtain that version's revision. Only changes above that revision invalidate the
+   * client's copy.
    */
   boolean trackedAfterWrite;
 

@@ -117,8 +117,8 @@ final class BatchProcessor {
   }
 
   /**
-   * Starts as if the first attempt had ended with this failure, for a SET that was first sent
-   * directly to its Raft group.
+   * Starts as if the first attempt had ended with this failure. A simple SET may bypass the lanes
+   * and go straight to its Raft group, and becomes a batch only if that fails.
    */
   void resume(Failed failure) {
     runGuarded(() -> onFailure(failure));
@@ -171,9 +171,9 @@ final class BatchProcessor {
     if (size() == 1 && batch.jobs().getFirst().keys.size() > TxnLimits.MAX_OPS && runAsLargeJob()) {
       return;
     }
-    // A first attempt may speculate: use possibly stale cached records, which only a commit with
-    // writes validates. After a recent conflict, a batch instead reserves its keys against younger
-    // batches.
+    // A first attempt that may write can speculate: it uses possibly stale cached records, and its
+    // commit fails if they have changed. After a recent conflict, a batch instead reserves its
+    // keys, which makes younger batches wait before writing them.
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
     BatchReader reader =
         new BatchReader(context, batch, this::runOnLoop, needsSnapshot, speculates);
@@ -330,8 +330,9 @@ final class BatchProcessor {
   }
 
   /**
-   * Ends a batch of probes (read-only trial runs of blocking commands) that missed the cache or are
-   * too large, and marks each to be resubmitted as a regular job.
+   * Ends a batch of probes that missed the cache or are too large, and has each resubmitted as a
+   * job that may write. A probe is a read-only run that tests whether a command such as BLPOP would
+   * block.
    */
   private void endProbes() {
     for (Job probe : batch.jobs()) {
@@ -396,8 +397,9 @@ final class BatchProcessor {
     if (batch.wasInDoubt() && !committing) {
       failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
     } else if (fullQuota != null && fullQuotas.get(fullQuota) != QuotaState.OVERFULL) {
-      // The next run rejects the jobs that add data under this quota, except those that also remove
-      // some. If this run already did so, the quota becomes OVERFULL, which ends that exception.
+      // A group rejects the whole commit, so the next run checks each job against this quota, and
+      // rejects those that add data without also removing some. If this run already did so, the
+      // quota becomes OVERFULL, and removing data no longer exempts a job.
       fullQuotas = context.fullQuotas.recordRejection(fullQuota, fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.KeyReserved) {

@@ -26,7 +26,8 @@ import org.jspecify.annotations.Nullable;
  * Fills the read set for one optimistic attempt of a batch of jobs (Redis commands or MULTI
  * blocks), from the balancer's cache or the Raft leaders. Reading proceeds in rounds, because
  * running the jobs may reveal further records that they need. After a conflict, reads also reserve
- * their keys against younger batches; {@link Claim} is the wire name of a reservation.
+ * their keys: the leaders then reject younger batches' writes to those keys, so that this batch
+ * does not starve. {@link Claim} is the wire name of a reservation.
  */
 final class BatchReader {
   private static final int MAX_ROUNDS = 1000;
@@ -41,8 +42,9 @@ final class BatchReader {
   private static final long NANOS_PER_BLOCKING_READ = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
-   * The age up to which a batch yields to a pending writer (another batch that is about to write
-   * its keys). The time is short because the two may turn out not to conflict.
+   * The age up to which a batch yields to (waits for) a pending writer: another batch that reserved
+   * the same keys earlier in order to write them. The time is short because the two may turn out
+   * not to conflict.
    */
   private static final long MAX_YIELD_NANOS = TimeUnit.MILLISECONDS.toNanos(30);
 
@@ -67,8 +69,9 @@ final class BatchReader {
     /** Another balancer's batch is about to write the keys. */
     PENDING_WRITER,
     /**
-     * The cache cannot serve a batch of probes (read-only trial runs of blocking commands), and a
-     * snapshot read would compete with the writers of the keys.
+     * The cache cannot serve a batch of probes, which only test whether commands such as BLPOP
+     * would block. Probes do not fall back to the leaders, where a snapshot read would compete with
+     * the writers of the keys.
      */
     PROBES_MISSED,
     NO_MEMORY
@@ -152,7 +155,10 @@ final class BatchReader {
     return false;
   }
 
-  /** Counts a run that needed an unread record, and returns the count so far. */
+  /**
+   * Counts a run of the jobs that needed a record which had not been fetched, and returns the count
+   * so far.
+   */
   int countRound() {
     return ++rounds;
   }
@@ -168,7 +174,10 @@ final class BatchReader {
     return outcome.resultNow();
   }
 
-  /** Performs all pending reads of the read set. */
+  /**
+   * Performs the pending reads: those of the keys and listings that the jobs have requested, but
+   * that the read set does not hold yet.
+   */
   void read(Consumer<Outcome> next) {
     DatabaseListing.Query query = reads.nextListing();
     if (reads.bytes() > ReadSet.MAX_BYTES) {

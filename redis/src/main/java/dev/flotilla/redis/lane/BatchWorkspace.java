@@ -212,7 +212,8 @@ final class BatchWorkspace {
     boolean needsCheck =
         sawUncommitted
             || (!linearizedAtCommit.isEmpty() && linearizedAtCommit.contains(connection));
-    // "Ordered reads" are plain reads of different keys that one connection has pipelined.
+    // orderedReads means that one connection has pipelined plain reads of different keys, which
+    // must not take effect out of order. Reading all keys at one instant ensures that.
     boolean needsSnapshot = (reader != null && reader.orderedReads) || plainReadKeys.size() > 1;
     for (BatchKey key : plainReadKeys) {
       needsCheck |= needsSnapshot && !reads.isFromSnapshot(key);

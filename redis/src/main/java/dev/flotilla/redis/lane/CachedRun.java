@@ -49,8 +49,8 @@ public final class CachedRun {
     }
     LaneRun run = new LaneRun(workspace, jobs, QuotaChecker.NONE);
     run.run();
-    // A run stops if a collection's B+tree page has changed or a limit is exceeded, and is
-    // discarded if it needed data that the lookup did not provide.
+    // A run stops if a collection's B+tree page has changed or the commands need too much time or
+    // data. A run is discarded if it needed data that the lookup did not provide.
     if (run.jobsRun < jobs.size() || run.hasStopped() || workspace.isDiscarded()) {
       return null;
     }

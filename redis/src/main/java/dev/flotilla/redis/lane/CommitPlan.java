@@ -154,8 +154,8 @@ final class CommitPlan {
   /**
    * Returns the request. An "ordered" transaction is atomic across groups, unlike a per-group read.
    *
-   * @param reservation identifies the batch as the owner of the keys that it has reserved against
-   *     competing batches
+   * @param reservation the id under which the batch may have reserved contended keys while reading
+   *     them. A reservation is an advisory lock, to which younger batches yield
    */
   KvRequest.Txn transaction(Claim reservation) {
     if (writes) {
@@ -191,13 +191,13 @@ final class CommitPlan {
     for (int i = 0; i < ops.size(); i++) {
       Command op = ops.get(i);
       BatchKey key = reads.key(CommandOperation.of(op).key(op));
-      // The revision is valid even if this transaction has not released its lock on the key yet,
-      // because the next commit waits for that.
+      // A two-phase commit responds before it has unlocked all its keys. The new revision is usable
+      // anyway, because the key's next commit waits for the unlock.
       long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
       key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
-      // Later batches may run speculatively on the new record instead of reading it, but only if
-      // its value, expiry time and revision are all known here. A key "lacks" a value that the
-      // batch has neither read nor overwritten.
+      // Cache the new record, so that later batches can skip reading it and only validate it at
+      // commit. That requires its value, expiry time and revision to be known here. A key "lacks" a
+      // value that the batch has neither read nor overwritten.
       if (!isLatest
           || !key.needsValidation
           || key.lacksValue()

@@ -78,7 +78,8 @@ final class Committer {
   CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
     // A batch's commit also releases its reservations, which a combined commit cannot do.
     if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
-      // Only a transaction can keep waiting until an unknown outcome is resolved.
+      // A MULTI or blocking pop keeps waiting until its commit's outcome is known, which only a
+      // transaction supports.
       Command write = batch.anyJob(Job::awaitsOutcome) ? null : plan.asSingleKeyWrite();
       if (write != null && !mayBeReserved(CommandOperation.of(write).key(write))) {
         return enqueue(singleKeyWrites, batch, List.of(write), plan.bytes());
@@ -94,8 +95,9 @@ final class Committer {
   /**
    * Returns whether another batch may have reserved the key, in which case the write needs a
    * transaction, because only transactions yield to reservations. A hot key always counts as
-   * reserved: the balancer learns of new reservations some milliseconds late, and during that time
-   * its writes would repeatedly abort another balancer's batch.
+   * reserved: reservations are kept by the group's leader, this balancer learns of them some
+   * milliseconds late, and during that time its writes would repeatedly abort another balancer's
+   * batch.
    */
   private boolean mayBeReserved(ByteString key) {
     long hash = KeyHash.of(key);

@@ -52,8 +52,9 @@ class DatabaseView implements KeyView {
     }
     BatchKey opened = access == null ? workspace.useInternal(name) : workspace.use(name);
     if (access == null && write) {
-      // Validate an internal key at commit, because two balancers may update it concurrently. The
-      // disk policy decides which writes a full disk allows.
+      // Have the commit check that an internal key is unchanged since it was read, because two
+      // balancers may update it concurrently. The disk policy tracks whether the batch only frees
+      // space, in which case it may commit on a full disk.
       opened.needsValidation |= opened.isRead();
       workspace.diskPolicy.recordInternalWrite();
     }
@@ -252,8 +253,9 @@ class DatabaseView implements KeyView {
   }
 
   /**
-   * Lets a large job (one that exceeds an ordinary transaction and locks its keys) wait for an
-   * unloaded part instead of being rerun.
+   * Lets a large job wait for an unloaded part instead of being rerun. A job is large if it exceeds
+   * the size limits of optimistic execution. Only such a job has a {@code lockingReader}, which
+   * locks each key before reading it.
    *
    * @param window supplies the part numbers to load: this one, and those needed next
    */
@@ -268,8 +270,8 @@ class DatabaseView implements KeyView {
   }
 
   /**
-   * Copies a collection without reading its parts until the commit. Returns false unless the job is
-   * large, in which case it has a locking reader.
+   * Copies a collection without reading its parts until the commit. Returns false, without copying,
+   * unless the job is large.
    */
   @Override
   public boolean copyLazily(ByteString key, Item item, KeyView target, ByteString targetKey) {

@@ -130,8 +130,8 @@ public final class DirectSets {
     }
 
     /**
-     * Drops the key from the cache that batches read speculatively, and wakes the clients that are
-     * blocked on it. Runs on the engine loop.
+     * Drops the key's outdated record from the cache with which batches avoid reads, and wakes the
+     * clients that are blocked on the key. Runs on the engine loop.
      */
     private void notifyKeyWritten(ByteString key) {
       // The metrics count this SET as a batch of 1 command with 0 optimistic executions.

@@ -37,7 +37,8 @@ import org.slf4j.LoggerFactory;
  * Performs active expiration of hash fields, for the hashes that no command accesses. The reclaimer
  * polls each Raft group for due keys (hashes with expired fields), and submits an internal command
  * for each to the lanes (the queues in which commands, called jobs there, are batched and
- * committed). Every balancer does this independently, and competing jobs merely conflict.
+ * committed). Every balancer does this independently, and if two of them process the same hash, one
+ * commit merely fails with a conflict.
  *
  * <p>Each response says when to poll next. The poll is brought forward when a command on this
  * balancer reads or writes a field that expires soon, so an idle cluster is rarely polled.
@@ -128,7 +129,8 @@ public final class FieldReclaimer {
     // Each job needs a source, which normally represents a client's connection.
     JobSource source = new JobSource();
     source.reclaimsExpiredFields = true;
-    // The nulls mean that the job has no WATCHed keys, and nothing to wait for.
+    // The nulls mean that the job has no WATCHed keys, and no future that must complete before it
+    // starts.
     lanes.add(
         new Job(source, List.of(command), database, null, result -> reply.complete(result.reply())),
         null);

@@ -16,10 +16,12 @@ import org.jspecify.annotations.Nullable;
  * commit of this balancer. A commit holds the writes of several Redis commands, which the group
  * cannot distinguish, so under a full quota it rejects every commit that may add bytes. For the
  * next second the balancer checks each command against the quota itself and flags its commits as
- * checked. After that it probes the quota by sending an unchecked commit.
+ * checked, which the group then accepts. After that it probes the quota by sending an unchecked
+ * commit.
  *
- * <p>The balancer's check lets a command add data if it also removes some. A quota that rejects
- * even a checked commit is <i>overfull</i>, which ends that exception.
+ * <p>The balancer's check lets a command add data if it also removes some. At 1.5 times its limit a
+ * quota is <i>overfull</i>, and the group rejects such commits although they are checked. The
+ * balancer then stops making that exception.
  */
 final class FullQuotas {
   private static final long REJECTION_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -12,11 +12,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a Redis command, with its arguments and the caller's permissions.
+ * One call of a Redis command, with its arguments and the client's permissions.
  *
  * @param keys the keys among the arguments, with their database prefix
- * @param local whether the connection itself runs the command, after the enclosing MULTI has
- *     committed
+ * @param local whether this is a command such as CLIENT or INFO inside a MULTI, which the
+ *     connection itself runs after the MULTI has committed
  * @param plainSet the parsed form of a SET that needs no read, or null for any other call
  */
 public record Invocation(
@@ -47,7 +47,7 @@ public record Invocation(
   }
 
   /**
-   * Returns a copy with the caller's current permissions, which may have changed since the command
+   * Returns a copy with the client's current permissions, which may have changed since the command
    * was received.
    */
   public Invocation withPermissions(KeyPermissions current) {
@@ -70,9 +70,9 @@ public record Invocation(
   }
 
   /**
-   * Returns a declared key that the caller certainly may not access, or null if there is none.
-   * Which keys a command reads or writes is known only as it runs, so {@link JobAccess} checks each
-   * access again.
+   * Returns a key among the arguments that the client certainly may not access, or null if there is
+   * none. Which keys a command reads or writes is known only as it runs, so {@link JobAccess}
+   * checks each access again.
    */
   public @Nullable ByteString forbiddenKey() {
     boolean writesAny = false;

@@ -84,8 +84,8 @@ public final class Job {
   JobResult result;
 
   /**
-   * Whether the job is a Pub/Sub command that must stay queued until pending subscription changes
-   * or subscriber counts are complete.
+   * Whether the job is a Pub/Sub command that must stay queued. PUBLISH waits for unfinished
+   * subscription changes on its channel, and PUBSUB NUMSUB for the other balancers' counts.
    */
   boolean awaitsPrerequisite;
 
@@ -255,8 +255,9 @@ public final class Job {
   }
 
   /**
-   * Returns whether the job is a probe or a single read-only command. Such a job normally takes
-   * effect when its keys are read, so that the batch's commit need not validate them.
+   * Returns whether the job is a probe or a single read-only command. Such a job is normally
+   * linearized when its keys are read, so the batch's commit need not check that those keys are
+   * unchanged.
    */
   boolean isPlainRead() {
     return isProbe || (!isMultiOrScript() && !commands.getFirst().writes());

@@ -12,9 +12,9 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks the caller's permissions on each key access of a job (a Redis command or MULTI block).
- * Accesses are also recorded for the audit log, the keyspace hit and miss counters, and the job's
- * work limit.
+ * Checks the Redis client's permissions on each key access of a job (a Redis command or MULTI
+ * block). Accesses are also recorded for the audit log, the keyspace hit and miss counters, and the
+ * {@linkplain #countBytes limit on processed bytes}.
  */
 final class JobAccess {
   /**
@@ -65,7 +65,7 @@ final class JobAccess {
   }
 
   /**
-   * Runs the write that expires a hash's fields. The write is not made on the caller's behalf, so
+   * Runs the write that expires a hash's fields. The write is not made on the client's behalf, so
    * it needs no permissions.
    */
   void expireFields(Job job, BatchKey key, Runnable write) {

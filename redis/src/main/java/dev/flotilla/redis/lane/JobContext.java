@@ -112,7 +112,8 @@ final class JobContext extends DatabaseView implements CommandContext {
             RedisLimit.TIME,
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
       }
-      // The connection itself runs a local command, after the MULTI has committed.
+      // A local command concerns the connection, which runs it after the MULTI has committed. NULL
+      // is a placeholder for its reply.
       replies.add(command.local() ? Reply.NULL : run(command));
       boolean fits = replySize.add(replies.getLast());
       if (workspace.largeJobMemory != null) {
@@ -297,7 +298,8 @@ final class JobContext extends DatabaseView implements CommandContext {
         access.scriptReads.add(prefix, spec, arguments, reply);
       }
       if (predictor != null && workspace.commandHasMissed()) {
-        // Only misses of keys are predicted, and only while the job has memory to spare.
+        // A reply is predicted only if a key was not loaded, as opposed to a collection's B+tree
+        // page, and only while the job has memory to spare.
         return workspace.mayPredict() ? predictor.predict(spec.name(), arguments, reply) : reply;
       }
       if (predictor != null) {
@@ -529,7 +531,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   public boolean isDue(ByteString key, long deadlineMillis) {
     BatchKey used = workspace.use(prefix.concat(key));
     long remainingMillis = deadlineMillis - used.approximateClockMillis();
-    // Report when the key will have expired fields to remove.
+    // Notify the background task that removes expired fields of when this key will have some.
     workspace.context.fieldExpiryListener.accept(used.name, remainingMillis);
     return (used.approximateClockMillis() == 0 || remainingMillis <= 0)
         && deadlineMillis <= workspace.clockOf(used);

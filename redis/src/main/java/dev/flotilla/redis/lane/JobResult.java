@@ -44,7 +44,10 @@ public final class JobResult {
   /** The audit log descriptions of this run's mass deletions, such as FLUSHDB. */
   Set<String> massDeletions = Set.of();
 
-  /** A limit that made one command fail without aborting the job, or null. */
+  /**
+   * An exceeded limit, such as the maximum value size, that made one command fail without aborting
+   * the job, or null.
+   */
   @Nullable LimitExceeded exceededByCommand;
 
   boolean needsRegularRun;
@@ -53,7 +56,7 @@ public final class JobResult {
   Map<ByteString, Long> keysChanged = Map.of();
   Map<ByteString, Long> scriptReads = Map.of();
 
-  /** A limit that aborted the whole job, or null. */
+  /** An exceeded limit, such as on memory or time, that aborted the whole job, or null. */
   @Nullable LimitExceeded exceededLimit;
 
   @Nullable Access deniedAccess;
@@ -76,6 +79,8 @@ public final class JobResult {
    * Returns whether the rest of the pipeline must not run, because the client may send it again. A
    * client that has stopped sending may have disconnected, and may then resend even a job whose
    * outcome is unknown.
+   *
+   * @param source the state of the client's connection
    */
   public boolean endsPipeline(JobSource source) {
     return outcome.isTransientFailure()

@@ -9,14 +9,14 @@ import com.google.protobuf.ByteString;
  */
 public final class JobSource {
   /**
-   * Binds the connection to a lane for as long as it has jobs there. Keys are bound by the same
-   * class, whose key name is empty for a connection.
+   * Binds the connection to a lane for as long as it has jobs there. An assignment can also bind a
+   * key to a lane; the empty key name means that this one is for a connection.
    */
   final Lane.Assignment assignment = new Lane.Assignment(ByteString.EMPTY);
 
   /**
-   * The sequence number of the command that most recently ended a pipeline, by failing in a way
-   * that makes the client resend it. The later commands of that pipeline must not run.
+   * The sequence number of the connection's latest command that failed in a way that makes the
+   * client resend its pipeline. The later commands of that pipeline must not run.
    */
   volatile long refusedCommand;
 

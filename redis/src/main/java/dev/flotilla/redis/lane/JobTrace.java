@@ -103,7 +103,8 @@ final class JobTrace {
       capturePriorState(key);
     } else if (onlyReads) {
       read.putIfAbsent(key, Optional.ofNullable(key.version));
-      // Record whether a tracking client has read an uncommitted write of this batch.
+      // If a tracking client reads an uncommitted write of this batch, the commit must obtain that
+      // write's revision for fillResult().
       key.trackedAfterWrite |= key.version != null && job.source.tracksKeys;
     }
   }
@@ -122,8 +123,8 @@ final class JobTrace {
   }
 
   /**
-   * Records an event that the running command raises explicitly, besides the one that its
-   * definition declares.
+   * Records an event that the running command raises explicitly, besides the default event that its
+   * {@link CommandSpec} declares for every changed key.
    */
   void report(ByteString name, KeyEvent event) {
     capturePriorState(workspace.reads.key(name)).reported.add(event);
@@ -228,9 +229,9 @@ final class JobTrace {
       return Map.of();
     }
     Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
-    // A continuous export of changes to another server uses the note to distinguish field expiry
-    // from client writes, so the note must then list all events. That is impossible for a key that
-    // a job without a trace has also written.
+    // "flotilla export --redis" watches the keys, and uses the notes to distinguish field expiry
+    // from client writes. If fields have expired, a note must therefore list all of its key's
+    // events. That is impossible for a key that a job without a trace has also written.
     boolean hasExpiry =
         traces.stream()
             .anyMatch(trace -> trace.hasExpiredFields || trace.job.source.reclaimsExpiredFields);

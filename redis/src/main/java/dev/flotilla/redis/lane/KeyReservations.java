@@ -21,7 +21,8 @@ final class KeyReservations {
   private final LaneContext context;
 
   /**
-   * A sample read for each Raft group that holds reservations, used to route the release request.
+   * One of the batch's reads for each Raft group that holds reservations. Requests are routed by
+   * key, so the release request repeats these reads to reach those groups.
    */
   private final Map<Integer, Command> sampleReadByGroup = new TreeMap<>();
 

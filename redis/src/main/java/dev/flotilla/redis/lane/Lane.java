@@ -133,8 +133,9 @@ final class Lane {
   }
 
   /**
-   * Delays the next batch until the given number of additional jobs has arrived. Returns false,
-   * without a delay, if the queue is empty or already fills a batch.
+   * Delays the next batch until the given number of additional jobs has arrived, so that the
+   * previous batch's clients can join it with their next commands. Returns false, without a delay,
+   * if the queue is empty or already fills a batch.
    */
   boolean linger(int moreJobs) {
     lingerQueueSize = queue.isEmpty() ? 0 : Math.min(MAX_JOBS, queue.size() + moreJobs);
@@ -164,10 +165,12 @@ final class Lane {
         keys += batchToken.equals(key.countedFor) ? 0 : 1;
         key.countedFor = batchToken;
       }
-      // A batch of probes (read-only trial runs of blocking commands) must fit one lookup in the
-      // balancer's read cache.
+      // A probe is a read-only trial run that tests whether a command such as BLPOP would block. A
+      // batch of probes reads its keys from the balancer's cache in one lookup, which has a lower
+      // key limit.
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
-      // A job runs alone if it is long-running, or to find out which job got a batch rejected.
+      // A job runs alone if it is long-running, or if a Raft group has rejected its previous batch
+      // and the job at fault must be found.
       boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= maxKeys && !job.runsAlone();
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
         break;
@@ -178,8 +181,9 @@ final class Lane {
   }
 
   /**
-   * Returns the connection or key that the job must wait for, or null if the job can run. A
-   * prerequisite is a pending subscription change or subscriber count that a Pub/Sub command needs.
+   * Returns the connection or key that the job must wait for, or null if the job can run. Only
+   * Pub/Sub commands await a prerequisite: PUBLISH waits for unfinished subscription changes on its
+   * channel, and PUBSUB NUMSUB for the other balancers' counts.
    */
   private @Nullable Assignment blockerOf(Job job) {
     Assignment connection = job.source.assignment;

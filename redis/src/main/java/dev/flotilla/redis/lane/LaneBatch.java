@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * A batch of jobs (Redis commands or MULTI blocks) that commit together, and the resources they
  * occupy: their lane (the queue of jobs that share keys or connections), memory and key
  * reservations. A batch that takes too long <i>stalls</i>: its lane proceeds without it, and defers
- * only the later jobs of certain keys and connections. A {@link Lane.Assignment} represents one key
- * or connection ({@link JobSource}) in the lane.
+ * only the later jobs that come from the batch's connections or would conflict with it on a key. A
+ * {@link Lane.Assignment} represents one key or connection ({@link JobSource}) in the lane.
  *
  * <p>A batch is also the retry policy of its requests. The router, which sends them to the groups'
  * leaders, consults the policy from other threads, so the list of jobs is copy-on-write.
@@ -88,7 +88,10 @@ final class LaneBatch implements RetryPolicy {
     return jobs;
   }
 
-  /** Returns the batch's lane, or the lane into which it has since been merged. */
+  /**
+   * Returns the batch's lane, or the lane into which it has since been merged. Two lanes merge when
+   * one job uses keys or a connection of both.
+   */
   Lane lane() {
     return lane.current();
   }
@@ -185,8 +188,8 @@ final class LaneBatch implements RetryPolicy {
   }
 
   /**
-   * If this batch keeps failing, marks the jobs that wait for it, so that they are cancelled if
-   * their clients disconnect.
+   * If this batch keeps failing, flags the jobs that wait for it as delayed. A delayed job is
+   * cancelled if its client disconnects, because the client has probably resent the command.
    */
   private void markDelayedIfFailing() {
     if (deadline.isFailingPersistently(context.nanoTime())) {
@@ -238,8 +241,9 @@ final class LaneBatch implements RetryPolicy {
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
     for (Job job : jobs) {
       var inGroup = job.assignments.stream().filter(each -> context.groupOf(each.key) == group);
-      // Blocking commands stay in the same batch to keep their order, unless they are probes
-      // (read-only trial runs).
+      // Do not split off a connection whose job needs the awaited group, nor one with a blocking
+      // command such as BLPOP, because those commands must keep their order. A probe is exempt: it
+      // only tests whether its command would block.
       if (toBlock.addAll(inGroup.toList()) || (job.mayBlock() && !job.isProbe)) {
         others.remove(job.source);
       }

@@ -102,7 +102,7 @@ final class LaneRun {
       result.reply = handleFailure(e);
     }
     if (access.scriptReads != null) {
-      // Keep the keys from which a script read the most bytes.
+      // Keep the keys from which a script read the most bytes, for the load statistics.
       result.scriptReads = access.scriptReads.largest();
     }
     workspace.endJob(job);

@@ -55,8 +55,8 @@ public final class LaneScheduler {
           context.environment.loop(),
           _ -> {
             job.awaitsPrerequisite = false;
-            // Requeue the jobs that were skipped while waiting. If the lane has been merged into
-            // another, current() returns that one.
+            // The lane has set aside the jobs that had to wait for the prerequisite, so put them
+            // back. Lanes merge when a job links them, and current() returns the merged lane.
             lane.current().requeueDeferred();
             lanes.scheduleIfReady(lane.current());
           });
@@ -64,8 +64,8 @@ public final class LaneScheduler {
   }
 
   /**
-   * Takes over a SET that has failed on the fast path, which bypasses the lanes for SETs with no
-   * option but a TTL.
+   * Takes over the handling of a failed SET that was sent straight to its Raft group. A SET with no
+   * option but a TTL needs no read, and may therefore bypass the lanes.
    */
   void addFailed(Job job, Failed failure, BatchDeadline deadline) {
     newProcessor(new LaneBatch(context, lanes, lanes.assign(job), List.of(job), deadline))

@@ -69,9 +69,10 @@ final class Lanes {
   }
 
   /**
-   * Creates a lane for the job. After a commit conflict, a lane briefly reserves the keys that it
-   * reads. Empty lanes are discarded, so a new lane takes its keys' last conflict from the cache of
-   * speculative (possibly stale) reads.
+   * Creates a lane for the job. For a short time after a commit conflict, a lane takes advisory
+   * locks on the keys that it reads, to prevent further conflicts. Empty lanes are discarded, so a
+   * new lane gets its keys' last conflict times from {@code speculativeReads}, which remembers
+   * them.
    */
   private Lane newLane(Job job) {
     Lane lane = new Lane();

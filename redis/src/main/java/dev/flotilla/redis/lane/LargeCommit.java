@@ -107,8 +107,11 @@ final class LargeCommit {
 
   /**
    * Returns the Put that identifies the key of a staged page. Pages are stored as parts (numbered
-   * sub-records) of their key. Like every write here, it is exempt from the group's full-disk check
-   * if the job frees space, and from quota checks that the balancer has already made.
+   * sub-records) of their key.
+   *
+   * <p>A group normally rejects writes when its disk or a storage quota is full. Like every write
+   * here, the Put is exempt from the first rule if the job frees space, and from the second if the
+   * balancer has already checked the job against that quota.
    */
   private Command template(BatchKey key) {
     Put whole = CommitPlan.operationWithoutEdits(key, null).getPut();
@@ -182,7 +185,8 @@ final class LargeCommit {
    */
   CompletableFuture<?> send(LockingReader reader) {
     if (writes.isEmpty() && messages.isEmpty()) {
-      // A read-only job only verifies that it has held its locks without interruption.
+      // Locks are lost if their lease expires, so even a read-only job must confirm that it still
+      // holds them.
       return attempt.confirm();
     }
     return reader

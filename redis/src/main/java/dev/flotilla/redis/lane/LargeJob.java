@@ -70,9 +70,10 @@ final class LargeJob {
   private Map<ByteString, QuotaState> fullQuotas = Map.of();
 
   /**
-   * Whether the job publishes Pub/Sub messages. The key that carries them ({@code MessageLog.HEAD})
-   * must then be in the primary slot, or "anchor", of the two-phase commit, because subscribers
-   * need the messages in one log entry, which only the Commit request to that slot guarantees.
+   * Whether the job publishes Pub/Sub messages, which it does by writing them to a key that the
+   * balancers watch ({@code MessageLog.HEAD}). Subscribers need the messages in one log entry, and
+   * only the request that stores the commit decision guarantees that. The decision must therefore
+   * be stored in that key's slot, which becomes the primary slot, or "anchor".
    */
   private boolean publishes;
 
@@ -109,10 +110,10 @@ final class LargeJob {
   }
 
   /**
-   * Marks each quota that the writes would far exceed as overfull (rejecting growth even by a job
-   * that also removes data) for the job's next run, and returns whether any quota was newly marked.
-   * Raft groups reject writes only under a quota that is already full, so a single large job could
-   * otherwise exceed a quota many times over.
+   * Marks each quota that the writes would far exceed as overfull, and returns whether any was
+   * newly marked. The job then runs again, and may not add data under such a quota, even if it also
+   * removes some. Raft groups reject writes only under a quota that is already full, so a single
+   * large job could otherwise exceed a quota many times over.
    */
   private boolean markOverfilledQuotas(LargeCommit writes) {
     Map<ByteString, QuotaState> before = fullQuotas;
@@ -174,7 +175,8 @@ final class LargeJob {
     }
 
     /**
-     * Performs the pending reads and runs the job. Completes with whether another round is needed.
+     * Reads the records known to be needed, and runs the job. Completes with whether another round
+     * is needed.
      */
     private CompletableFuture<Boolean> round(LockingReader reader) {
       if (context.nanoTime() - attemptStartNanos > LargeAttempt.MAX_IDLE_NANOS) {

@@ -40,15 +40,16 @@ final class LargeJobQueue {
   }
 
   /**
-   * Takes over a batch that consists of one job, and ends the batch when the job has finished. The
-   * batch's lane (the queue of commands that it came from) proceeds without it.
+   * Takes over a batch (a set of jobs that would run as one optimistic transaction) that consists
+   * of one job, and ends the batch when the job has finished. The batch's lane (the queue of
+   * commands that it came from) proceeds without it.
    */
   void add(LaneBatch batch) {
     batch.leaveLane();
     queue.addLast(new QueuedJob(batch, batch.jobs().getFirst(), false, context.nanoTime()));
     if (isActive) {
-      // A disconnect cancels a job only if its batch has been failing for some time, so count the
-      // wait as a failure.
+      // Count the wait as a failed attempt. If the client disconnects once its batch has been
+      // failing for some time, it has probably resent the command, so the job is cancelled.
       batch.deadline.recordFailure();
     } else {
       runNext(context.nanoTime());
@@ -103,7 +104,7 @@ final class LargeJobQueue {
         return;
       }
     }
-    // The metrics count how often a batch was executed. A large job counts once.
+    // The 1 is the number of attempts, for the metrics. A large job counts as one.
     context.events.batchEnded(finished.batch.jobs().size(), 1);
     finished.batch.end();
   }

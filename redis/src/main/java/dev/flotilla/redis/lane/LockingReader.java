@@ -83,8 +83,9 @@ final class LockingReader {
   }
 
   /**
-   * Performs all pending reads. Internal keys outside the Redis databases, such as stored scripts,
-   * are not locked, because all clients share them.
+   * Locks and reads the keys that the job has requested in {@link #reads} but not received yet.
+   * Internal keys outside the Redis databases, such as stored scripts, are not locked, because all
+   * clients share them.
    */
   CompletableFuture<?> read() {
     return lock(reads.pendingKeys().stream()

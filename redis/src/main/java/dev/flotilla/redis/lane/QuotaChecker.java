@@ -51,9 +51,9 @@ final class QuotaChecker {
   }
 
   /**
-   * Records what a command has removed, and must be called after each command. Only the commands
-   * flagged {@code ALLOWED_ON_FULL_DISK} (the writes that are allowed on a full disk) count, so
-   * that trimming a stream with XADD cannot bypass a quota.
+   * Records what a command has removed, and must be called after each command. Only commands
+   * flagged {@code ALLOWED_ON_FULL_DISK} count: writes that are not expected to add data, such as
+   * DEL, LPOP and LMOVE. Otherwise an XADD that also trims its stream could bypass a quota.
    */
   void recordCommand(CommandSpec command, BatchWorkspace workspace, WriteBuffer.Savepoint start) {
     if (!fullQuotas.isEmpty() && command.has(CommandFlag.ALLOWED_ON_FULL_DISK)) {
@@ -92,7 +92,8 @@ final class QuotaChecker {
         start,
         (key, before) -> {
           ByteString prefix = fullQuotaPrefixOf(key.name);
-          // Internal keys, such as stored scripts, are not charged to the caller.
+          // Keys outside the Redis databases, such as stored scripts, do not count as the job's
+          // growth.
           if (prefix != null
               && RedisKeys.ALL_DATABASES.contains(key.name)
               && (!growth.hasRemovals() || fullQuotas.get(prefix) == QuotaState.OVERFULL)) {
@@ -101,8 +102,9 @@ final class QuotaChecker {
             growth.add(prefix, key.name, itemOf(key, before), unread, itemOf(key, key.version));
           }
         });
-    // The "flows" record between which keys earlier jobs have moved elements. A job that drains a
-    // work queue may add data, but one that moves elements in a cycle could do so forever.
+    // A job that takes elements from a work queue may add data, because the queue eventually
+    // empties. That does not hold if the elements move in a cycle of queues. To detect such cycles,
+    // "flows" records between which keys earlier jobs have moved elements.
     ByteString rejectingQuota = growth.rejectingQuota(workspace.context.fullQuotas.flows);
     if (rejectingQuota != null) {
       rejectedJobs.merge(rejectingQuota, 1, Integer::sum);
@@ -133,7 +135,8 @@ final class QuotaChecker {
   }
 
   /**
-   * Flags the operations under full quotas as already checked, so that the Raft groups accept them.
+   * Flags the operations under full quotas as admitted by {@link #checkJob}. The Raft groups
+   * enforce quotas too, and could otherwise reject them.
    *
    * @param level the feature level (the cluster-wide version that enables new formats)
    */

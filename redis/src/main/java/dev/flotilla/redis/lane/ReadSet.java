@@ -107,8 +107,8 @@ final class ReadSet {
   }
 
   /**
-   * Evicts all pages if their total size exceeds the limit. Reading them again is safe only if
-   * their keys are locked.
+   * Evicts all pages if their total size exceeds {@code maxBytes}. Reading them again is safe only
+   * if their keys are locked.
    */
   void dropPagesAbove(long maxBytes) {
     if (pageBytes > maxBytes) {
@@ -233,9 +233,9 @@ final class ReadSet {
 
   /**
    * Serves pending reads speculatively, and returns whether any was served. If some key is not
-   * cached, a request is needed anyway, and reads the other keys too. The exception is a key that
-   * this balancer's own commit has cached, because a read could have to wait for that commit's
-   * lock.
+   * cached, a request is needed anyway, and reads the other keys too. A record that this balancer
+   * has just committed is used even then, because the two-phase commit may still hold the key's
+   * lock, for which a read would wait.
    */
   boolean speculate(SpeculativeReads speculativeReads, long nowNanos) {
     int before = pendingKeys.size();

@@ -82,9 +82,9 @@ final class SharedCommit implements RetryPolicy {
   }
 
   /**
-   * Returns whether a batch can be added to the transaction. Two batches must not share a key: both
-   * writes would get the same revision, under which the first batch would cache its overwritten
-   * value.
+   * Returns whether a batch can be added to the transaction. Two batches must not share a key: each
+   * batch caches the values that it wrote with their revision, and both writes would get the same
+   * revision, so the overwritten value would seem current.
    */
   boolean accepts(Member member) {
     return ops.size() + member.ops.size() <= MAX_OPS
@@ -106,10 +106,9 @@ final class SharedCommit implements RetryPolicy {
    */
   void sendTransaction(LaneContext context, Runnable onNotCommitted) {
     failsFast = members.size() > 1;
-    // An "ordered" transaction is already ordered by its caller, so the router (the balancer's
-    // client for the groups) does not queue it behind others on the same keys. A batch may reserve
-    // contended keys to keep younger batches from writing them, and the transaction uses the first
-    // batch's reservations.
+    // The lanes already order commits that share keys, so "ordered" tells the router not to queue
+    // them again. A batch may reserve contended keys at their leaders, which then reject younger
+    // batches' writes to them. The transaction carries the first batch's reservation ID (owner).
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
     var _ =
         context

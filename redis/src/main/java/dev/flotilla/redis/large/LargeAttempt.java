@@ -109,8 +109,9 @@ public final class LargeAttempt {
     this.stepRecords = stepRecords;
     this.startMillis = startMillis;
     this.leaseMillis = leaseMillis;
-    // In a lock conflict, the lower ballot wins. Large transactions share the lowest ballot, so a
-    // conflicting ordinary transaction releases its locks.
+    // A ballot orders transactions by age, and the lower one wins a lock conflict. Large
+    // transactions share the lowest ballot, so any conflicting smaller transaction releases its
+    // locks.
     this.id =
         Attempt.newBuilder()
             .setBallot(TxnLimits.LARGE_BALLOT)

@@ -88,7 +88,8 @@ public final class LargeJobMemory implements JobLimits {
   }
 
   /**
-   * Accounts for the B+tree pages that the running command copies. A negative size releases them.
+   * Accounts for the pages of a collection's B+tree that the running command keeps in memory to
+   * modify them. A negative size releases them.
    */
   @Override
   public void chargePageMemory(long moreBytes) {
@@ -107,7 +108,8 @@ public final class LargeJobMemory implements JobLimits {
   }
 
   /**
-   * Returns the memory limit error, ignoring the message that an ordinary transaction would report.
+   * Returns the memory limit error. Ignores {@code ordinaryError}, which describes the fixed size
+   * limits.
    */
   @Override
   public LimitExceeded exceeded(String ordinaryError) {

@@ -127,7 +127,7 @@ abstract class StepDelivery<T> {
     }
     List<T> items = queue.subList(from, to);
     StepRequest step = step(items, slotOf(items.getFirst()));
-    // Only a command is replicated and applied by the followers; a query is not.
+    // A heavy step is a large write. Reads do not count, because followers do not apply them.
     boolean isHeavy =
         step.isWrite()
             && (items.size() >= TxnLimits.HEAVY_STEP_RECORDS

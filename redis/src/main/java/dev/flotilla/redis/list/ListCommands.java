@@ -118,7 +118,6 @@ public final class ListCommands {
       return Reply.ZERO;
     }
     for (ByteString element : new Options(arguments, 2).rest()) {
-      // An element is storable if it is within the value size limit.
       add(list, StoredCollection.requireWithinSizeLimit(context, element), atEnd);
     }
     list.save();

@@ -89,7 +89,8 @@ final class ListSearches {
     long maxMatches = count == 0 || count == Long.MIN_VALUE ? ALL : Math.abs(count);
     List<Long> found =
         new Search(context.limits(), arguments.get(3), 0, maxMatches).run(list, ALL, count < 0);
-    // If a B+tree page of the list is not loaded yet, the command will be rerun.
+    // The list's B+tree pages are fetched on demand. If one was missing, the search is incomplete,
+    // and the command is rerun once the page has arrived.
     if (!list.hasMissingPages()) {
       removeAll(list, count < 0 ? found : found.reversed());
       list.save();

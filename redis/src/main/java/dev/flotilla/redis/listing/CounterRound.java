@@ -27,8 +27,8 @@ import java.util.stream.Stream;
  */
 final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   /**
-   * The minimum pause between two requests to a group, which leaves time for clients while the
-   * group is still building its counters. Each request advances that scan of its keys.
+   * The minimum pause between two requests to a group. A group builds its counters by scanning some
+   * more of its keys on each request, and the pause leaves it time for clients.
    */
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
 
@@ -113,7 +113,8 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
 
   /**
    * Polls one group until it has built its counters, and the transaction locks that existed at its
-   * first response are released.
+   * first response are released. Such a lock may hold a committed write that the counters do not
+   * reflect yet.
    */
   private final class GroupPoll {
     final CompletableFuture<KvAnswer> result = new CompletableFuture<>();

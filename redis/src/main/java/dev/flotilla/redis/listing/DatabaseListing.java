@@ -45,8 +45,9 @@ public final class DatabaseListing {
   private static final int KEY_OVERHEAD_BYTES = 64;
 
   /**
-   * The maximum number of times that DBSIZE polls while groups are still counting their expired
-   * keys. After that, it falls back to listing the keys.
+   * The maximum number of times that DBSIZE polls while groups are still counting the keys that
+   * have expired but are still stored, and must be subtracted. After that, DBSIZE falls back to
+   * listing the keys.
    */
   private static final int MAX_COUNT_STEPS = 10_000;
 

@@ -79,8 +79,9 @@ public final class KeyspaceStatistics {
   }
 
   /**
-   * Stores the result of a round, whose responses all match one epoch (version) of the slot table.
-   * A failed round is ignored, because a partial sum would look like data loss.
+   * Stores the result of a round. All groups responded under the same epoch (version) of the slot
+   * table, so no migrating key is counted twice. A failed round is ignored, because a partial sum
+   * would look like data loss.
    */
   private synchronized void onRoundFinished(EpochRound.@Nullable Result<KvAnswer> round) {
     refreshing = null;

@@ -29,8 +29,8 @@ public final class FunctionLibraries {
   /**
    * Returns the sources of all libraries, sorted by library name.
    *
-   * @param key the catalog's key: {@link RedisKeys#FUNCTIONS}, after the prefix {@link
-   *     RedisKeys#ROOT} unless the view adds that
+   * @param key the catalog's key: {@link RedisKeys#FUNCTIONS}, preceded by {@link RedisKeys#ROOT}
+   *     unless {@code view} itself adds that prefix to all keys
    */
   public static List<ByteString> sources(KeyView view, ByteString key) {
     return FunctionCatalog.open(view, key).libraries().values().stream()

@@ -12,8 +12,8 @@ import org.jspecify.annotations.Nullable;
 /** A size-bounded LRU cache of compiled scripts or function libraries, keyed by SHA-1 hash. */
 final class ScriptCache<T> {
   /**
-   * A compiled script, and what this balancer knows about the script's stored record in the
-   * cluster.
+   * A compiled script. Scripts are also stored in the cluster, so that every balancer can run them,
+   * and a SCRIPT FLUSH on any balancer invalidates them there.
    */
   static final class Entry {
     final String sha;

@@ -110,7 +110,8 @@ final class ScriptPool {
       records.delete(poolsKey(sha));
       // peek() reads the record's metadata without its value.
       ItemSummary script = records.peek(scriptKey.apply(sha));
-      // A script that expires later is kept: it was loaded by release 0.4, which has no pools.
+      // Keep a script that would outlive this pool's retention period: it was stored by release
+      // 0.4, which has no pools.
       if (script != null && script.expiresAtMillis() <= context.now() + retentionMillis) {
         records.delete(scriptKey.apply(sha));
       }

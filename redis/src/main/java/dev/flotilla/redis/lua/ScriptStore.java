@@ -159,8 +159,8 @@ final class ScriptStore {
     } else if (remainingMillis < retentionMillis / 2) {
       context.internalKeys().expire(key, now + retentionMillis);
     } else if (isInPool) {
-      // A record with its full TTL remaining may be an uncommitted write of the same batch of
-      // commands, which can still be lost.
+      // Commands commit in batches, and see the earlier writes of their batch. A record with its
+      // full TTL remaining may be such an uncommitted write, which can still be lost.
       if (remainingMillis != EVAL_RETENTION_MILLIS && remainingMillis != LOAD_RETENTION_MILLIS) {
         trust(context, entry);
       }

@@ -12,8 +12,8 @@ import java.util.List;
  * watching balancers. The encoding is a flag byte that indicates whether an origin follows, the
  * origin, and one byte per event.
  *
- * @param origin identifies the CLIENT TRACKING connection that made all these changes, or is 0 if
- *     there is none
+ * @param origin identifies the CLIENT TRACKING connection that made all these changes, so that
+ *     NOLOOP can skip its invalidations, or is 0 if there is none
  */
 public record ChangeNote(long origin, List<KeyEvent> events) {
 

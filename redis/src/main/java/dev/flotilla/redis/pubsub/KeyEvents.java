@@ -123,7 +123,8 @@ final class KeyEvents implements OnDemandWatch.Listener {
   @Override
   public void onEvents(List<Event> changes) {
     EventFlags flags = setting.flags();
-    // Even if the setting does not enable del events, one is sent for each deleted key.
+    // The keyevent channel for del reports every deleted key, even if notify-keyspace-events does
+    // not ask for it. In that case the end of the loop sends the message.
     boolean delEnabled = flags.has('E') && flags.has(KeyEvent.DEL.flag());
     for (Event change : changes) {
       ByteString key = change.getKv().getKey();

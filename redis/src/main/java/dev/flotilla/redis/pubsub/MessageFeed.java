@@ -164,7 +164,8 @@ final class MessageFeed implements OnDemandWatch.Listener {
           if (isSharded) {
             subscriptions.deliverSharded(messages.get(i), messages.get(i + 1));
           } else {
-            // Channel and payload. The null means that no key permission is needed to receive them.
+            // Channel and payload. The last argument is only for keyspace notifications, where it
+            // is the key that subscribers must be permitted to read.
             subscriptions.deliver(messages.get(i), messages.get(i + 1), null);
           }
         }

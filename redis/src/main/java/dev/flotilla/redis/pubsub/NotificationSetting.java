@@ -42,8 +42,8 @@ public final class NotificationSetting {
 
   /**
    * The stored flags, or null if the setting is unset. In that case the defaults {@link
-   * EventFlags#UNSET} apply. Clients are shown the broader {@link EventFlags#UNSET_TEXT}, so that
-   * their libraries do not try to change the setting.
+   * EventFlags#UNSET} apply. Clients are shown the broader {@link EventFlags#UNSET_TEXT}, because
+   * some client libraries would otherwise send CONFIG SET to enable the events that they need.
    */
   private volatile @Nullable EventFlags stored;
 

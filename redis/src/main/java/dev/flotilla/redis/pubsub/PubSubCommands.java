@@ -32,7 +32,8 @@ import org.jspecify.annotations.Nullable;
  * Redis's pub/sub commands. Commands registered without a handler are executed by the connection's
  * {@link Subscriber}. A {@code BARRIER} command waits for the connection's earlier commands, and
  * later ones wait for it. A {@link SessionAction} names the special handling that the connection
- * gives a command. PUBLISH is {@code MAY_WRITE}, because messages are stored in keys.
+ * gives a command. PUBLISH is {@code MAY_WRITE}, because it writes the message to an internal key,
+ * which the balancers with subscribers watch.
  */
 public final class PubSubCommands {
   public static final String NO_PERMISSION =

@@ -55,11 +55,12 @@ public final class Subscriber {
     void push(Reply reply);
 
     /**
-     * Reports that the oldest pending change is waiting for a Raft group, possibly for a long time.
+     * Reports that the oldest unfinished {@link Change} is waiting for a Raft group, possibly for a
+     * long time.
      */
     void onWaiting();
 
-    /** Closes the connection. Pending changes get no reply. */
+    /** Closes the connection. Unfinished subscription changes get no reply. */
     void disconnect(DisconnectReason reason);
   }
 
@@ -197,7 +198,9 @@ public final class Subscriber {
           if (caughtUp) {
 
             Reply lateError =
-                validate(requested); // other clients may have used up the memory meanwhile
+                // other clients may have reached the balancer's memory limit for subscriptions
+                // meanwhile
+                validate(requested);
             onReply.accept(
                 lateError != null ? lateError : confirm(commandName, requested, this::add));
           } else if (broker.loop.nanoTime() - deadlineNanos < 0) {

@@ -96,7 +96,8 @@ public final class SubscriberCounter {
           PREFIX.concat(
               ByteString.copyFromUtf8(Long.toHexString(loop.environment().random().nextLong())));
     }
-    // Leave out the channels that do not fit, because a scan would omit a larger value.
+    // Leave out the channels that do not fit: other balancers read this key with a scan, which
+    // omits values above MAX_VALUE_BYTES.
     ByteString counts = pack(local.counts(KvRequest.Scan.MAX_VALUE_BYTES));
     if (counts.equals(stored) && (counts.isEmpty() || now - storedNanos < TTL_NANOS / 3)) {
       return;

@@ -30,8 +30,8 @@ import org.jspecify.annotations.Nullable;
  * limit).
  *
  * <p>Moving elements around a cycle of queues ({@link QueueFlows}) can also be repeated
- * indefinitely. But every queue that retries its tasks has such a cycle, so such a move may still
- * add a worker's bookkeeping data.
+ * indefinitely. But retrying a failed task is such a cycle, so a move within a cycle may still add
+ * a little data per element, for the worker's bookkeeping.
  */
 public final class JobGrowth {
   /** The command groups that remove whole keys rather than elements. */

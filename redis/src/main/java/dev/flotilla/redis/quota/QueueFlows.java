@@ -12,10 +12,12 @@ import java.util.function.LongSupplier;
 
 /**
  * A directed graph of the element moves between queue keys that a balancer has seen while their
- * storage quota was far exceeded. Quota enforcement uses it to detect cycles: elements in a cycle,
- * such as retried tasks, can move indefinitely without draining any queue, so commands that make
- * such moves may add only little data. Recording a move is idempotent, so a command may be
- * re-executed. Thread-safe.
+ * storage quota was far exceeded. A move takes elements from a source key and adds to target keys,
+ * as LMOVE does.
+ *
+ * <p>A command that drains a queue may add data despite the quota. But elements in a cycle, such as
+ * retried tasks, can move indefinitely without draining any queue, so a move within a cycle may add
+ * only little data. Recording a move is idempotent, so a command may be re-executed. Thread-safe.
  */
 public final class QueueFlows {
   /**
@@ -24,8 +26,8 @@ public final class QueueFlows {
   private static final int MAX_BYTES = 256 << 10;
 
   /**
-   * The age at which the graph is cleared. Otherwise a single retried task would stall its queue
-   * permanently.
+   * The age at which the graph is cleared. Otherwise a single retried task would leave a cycle in
+   * the graph, and the quota could reject that queue's moves forever.
    */
   private static final long MAX_AGE_NANOS = TimeUnit.SECONDS.toNanos(10);
 

@@ -173,7 +173,8 @@ public final class DumpCommands {
               if (code != RdbCodes.STRING) {
                 size[0] += element.bytes() + ELEMENT_OVERHEAD_BYTES;
                 context.chargeWork(element.bytes() + ELEMENT_WORK);
-                // The first element is subject only to the per-element size limit.
+                // Enforce the limit on the bytes that one command writes. A single element is
+                // exempt, because the reader already limits its size.
                 context.limits().checkWriteSize(elements.isEmpty() ? 0 : size[0]);
                 if (context.limits().isLarge()) {
                   // The decoded elements are briefly in memory together with the payload and the

@@ -34,7 +34,9 @@ public final class ReadPath {
      */
     void onReplies(List<Reply> replies, IntToLongFunction changeRevisions);
 
-    /** Called when the cache cannot serve the reads, so that the caller must run them in a lane. */
+    /**
+     * Called when the cache cannot serve the reads. The listener must then submit them to a lane.
+     */
     void onCacheMiss();
   }
 

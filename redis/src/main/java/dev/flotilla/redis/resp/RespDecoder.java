@@ -17,8 +17,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RespDecoder {
   /**
-   * The maximum size of an argument, which is twice that of the largest value. Commands copy and
-   * parse their arguments without accounting for that memory.
+   * The maximum size of an argument, which is twice that of the largest value. The limit is needed
+   * because the copies that a command makes while parsing an argument count against no memory
+   * budget.
    */
   static final int MAX_ARGUMENT_BYTES = 8 << 20;
 
@@ -35,8 +36,9 @@ public final class RespDecoder {
   static final int MAX_LINE_BYTES = 64 << 10;
 
   /**
-   * Redis's size limit for an argument. A command that exceeds the input limit by more than this is
-   * treated as malformed instead of being skipped.
+   * Redis's size limit for an argument. An oversized command normally gets an error, and its
+   * remaining bytes are skipped. If it exceeds {@link InputLimits#maxBytes} by more than this, it
+   * is a protocol error instead.
    */
   private static final int MAX_SKIPPED_BYTES = 512 << 20;
 

@@ -9,6 +9,7 @@ import java.util.function.Supplier;
 
 /**
  * The clocks, randomness, threads and watches used by the engine that executes Redis commands.
+ * Commands run in batches, each of which commits as one transaction.
  *
  * @param router the monotonic clock, timer and random generator of the router, which sends requests
  *     to group leaders
@@ -18,7 +19,8 @@ import java.util.function.Supplier;
  *     subscriptions
  * @param workers the worker threads; a batch of commands that they keep rejecting fails with
  *     TRYAGAIN
- * @param watches creates the key watches for blocked commands and subscribers
+ * @param watches creates the subscriptions to key changes, which wake blocked commands and feed
+ *     Pub/Sub subscribers
  * @param release supplies the Redis version that is reported to scripts; may be called from any
  *     thread
  */

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
  * A memory budget shared by the running large job and the connections that buffer a large command
  * or reply. A large job is a Redis command, MULTI or script that is too big to run optimistically,
  * and locks its keys instead. A job gets the memory that the connections leave free when it starts,
- * and the reading of large input pauses while it runs. Part of an idle budget is lent to the
- * balancer's cache of B+tree pages. Thread-safe.
+ * and the reading of large input pauses while it runs. While the budget is unused, the balancer's
+ * cache of Redis collections' B+tree pages may borrow part of it. Thread-safe.
  */
 public final class LargeCommandMemory {
   private final long maxBytes;

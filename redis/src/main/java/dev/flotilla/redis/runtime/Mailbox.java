@@ -11,8 +11,8 @@ import org.slf4j.LoggerFactory;
  * submitted as a single task, so that they wake the receiver only once. Only the sending loop may
  * use a mailbox.
  *
- * <p>The senders bound the mailbox's size: each connection limits its commands in flight and the
- * bytes pushed to it.
+ * <p>A mailbox needs no size limit, because each Redis connection limits its commands in flight and
+ * the bytes of the push messages, such as Pub/Sub's, that are on their way to it.
  */
 public final class Mailbox implements Executor {
   private static final Logger LOG = LoggerFactory.getLogger(Mailbox.class);

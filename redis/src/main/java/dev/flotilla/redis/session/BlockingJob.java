@@ -117,8 +117,8 @@ final class BlockingJob implements Waiter.Command {
   void start(boolean expectsToBlock, IdlePops.@Nullable Signature signature) {
     ticket = context.waiters().newTicket();
     startNanos = context.environment().nanoTime();
-    // An XREAD with $ on few keys runs in the writers' lane, so that it resolves $ before an XADD
-    // that arrives just after it.
+    // An XREAD with $ (the stream's last ID) on few keys is not a probe. It thus shares a lane with
+    // the writers of its keys, and resolves $ before an XADD that arrives just after it.
     isProbe = expectsToBlock && (command.keys().size() > FEW_KEYS || !arguments.contains(LAST_ID));
     if (signature == null) {
       submitToLane(this::onResult);

@@ -41,7 +41,7 @@ final class CommandDispatcher {
   private final SessionConnection connection;
   private final Supplier<KeyPermissions> permissions;
 
-  /** The connection's state that is shared with the lanes. */
+  /** What the lanes know about this connection, such as whether it has closed. */
   private final JobSource source;
 
   private final CommandQueue queue;
@@ -170,8 +170,9 @@ final class CommandDispatcher {
     if (spec.needsCluster()) {
       job.inPipeline(queue.pipeline.firstCommand, command.number);
     }
-    // The broker (the balancer's pub/sub component) may make a pub/sub command wait for pending
-    // subscription changes or subscriber counts.
+    // The broker is the balancer's Pub/Sub component. It makes PUBLISH wait for unfinished
+    // subscription changes on its channel, and a command that counts subscribers wait for the other
+    // balancers' counts.
     Runnable add =
         () -> context.lanes().add(job, context.broker().prerequisiteOf(spec, command.arguments));
     context.link().toEngine().execute(add);
@@ -266,8 +267,8 @@ final class CommandDispatcher {
     BlockingJob job =
         new BlockingJob(context, source, permissions, call, database, onBlocked, onReply);
     boolean likelyToBlock = expectsToBlock;
-    // A pop can block without reading its keys if one with the same signature (keys and other
-    // arguments) is already blocked.
+    // If a pop with the same signature (keys and other arguments) is already blocked, the keys are
+    // probably empty, so this one can block without reading them first.
     IdlePops.Signature signature = IdlePops.Signature.of(call);
     blocking = job;
     context.link().toEngine().execute(() -> job.start(likelyToBlock, signature));

@@ -17,7 +17,10 @@ final class CommandQueue {
    */
   private static final int MAX_STARTED = 512;
 
-  /** Tracks whether the rest of the client's current pipeline must be refused. */
+  /**
+   * Tracks whether a transient error has hit the client's current pipeline, whose remaining
+   * commands must then be refused.
+   */
   final PipelineState pipeline = new PipelineState();
 
   private final SessionConnection connection;
@@ -142,8 +145,8 @@ final class CommandQueue {
   }
 
   /**
-   * Removes and returns the oldest command, or returns null if it has no reply yet or CLIENT
-   * TRACKING has yet to register its reads.
+   * Removes and returns the oldest command, or returns null if it has no reply yet or the keys that
+   * it read have yet to be registered for CLIENT TRACKING invalidations.
    */
   @Nullable PendingCommand poll() {
     PendingCommand oldest = head;

@@ -41,8 +41,8 @@ public final class IdlePops {
    */
   record Signature(Set<ByteString> keys, List<ByteString> otherArguments) {
     /**
-     * Returns a pop's signature. Returns null for a stream read, whose result depends on its
-     * position, and for a client that may not read all the keys.
+     * Returns a pop's signature. Returns null for a stream read such as XREAD, whose result depends
+     * on the entry ID that it starts from, and for a client that may not read all the keys.
      */
     static @Nullable Signature of(Invocation pop) {
       if (Objects.requireNonNull(pop.spec().awaitedType()).waiterKind()
@@ -108,8 +108,9 @@ public final class IdlePops {
       Consumer<JobResult> onResult =
           result -> {
             confirming = false;
-            // The probe found the keys empty, or was inconclusive (needsRegularRun: it would have
-            // popped an element, or needed a key that the balancer has not cached), or failed.
+            // A blocked result means that the probe found the keys empty. needsRegularRun means
+            // that it was inconclusive, for example because it would have popped an element. Any
+            // other result is an error.
             if (result.blocked() != null) {
 
               covered.stream().filter(pop -> !pop.isExpired()).forEach(unconfirmed::remove);
@@ -120,8 +121,8 @@ public final class IdlePops {
             }
             scheduleConfirmation();
           };
-      // A job is a lane's unit of work. Its source is per-connection state, so the probe gets a new
-      // one.
+      // A job is a lane's unit of work, and a JobSource stands for the connection that sent it. The
+      // probe belongs to no connection, so it gets a new one.
       Job probe = new Job(new JobSource(), List.of(command), database, null, onResult);
       // The arguments of blocking() mark the job as a probe that has not blocked before.
       lanes.add(probe.blocking(true, false), null);

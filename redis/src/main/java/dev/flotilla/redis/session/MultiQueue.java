@@ -78,7 +78,8 @@ final class MultiQueue {
 
   /**
    * Returns whether the MULTI may change connection state on which later commands depend: whether
-   * it contains a SELECT, or a command that the connection executes locally.
+   * it contains a SELECT, or a local command, which the connection's handler runs itself after the
+   * MULTI has committed.
    */
   boolean changesSession() {
     return changesSession;

@@ -73,8 +73,8 @@ public class PendingCommand {
   }
 
   /**
-   * Returns whether the command took effect and may be retried. {@code ANSWERED} means that its
-   * reply is final.
+   * Returns whether the command took effect, and whether its client may retry it. {@code ANSWERED}
+   * means that its reply is final.
    */
   public final CommandOutcome commandOutcome() {
     return outcome;
@@ -97,8 +97,9 @@ public class PendingCommand {
   }
 
   /**
-   * Returns whether this is a blocking command. Such a command must not be re-executed even if it
-   * is read-only: XREAD would resolve {@code $} again, and skip entries.
+   * Returns whether this is a blocking command. The network layer may rerun a read whose reply did
+   * not fit into memory, but not a blocking one: XREAD would resolve {@code $} again, and skip
+   * entries.
    */
   public final boolean mayBlock() {
     return spec != null && spec.has(CommandFlag.BLOCKING);

@@ -94,8 +94,8 @@ final class PushChannel implements Subscriber.Connection {
   }
 
   /**
-   * Counts the connection as blocked while a subscription change waits for a Raft group that stores
-   * published messages, or disconnects it if too many connections are blocked.
+   * Called while a SUBSCRIBE waits for the Raft group through which published messages pass. Counts
+   * the connection as blocked, or disconnects it if too many connections are blocked.
    */
   @Override
   public void onWaiting() {

@@ -98,8 +98,9 @@ public final class RedisSession {
   }
 
   /**
-   * Records that the input has ended, so the client may be gone. Queued commands still run, but are
-   * not retried after a long delay.
+   * Records that the client has closed its side of the connection, and so may be gone. Queued
+   * commands still run, but are cancelled if failures delay them for long, because the client has
+   * then probably resent them.
    */
   public void endInput() {
     source.endInput();

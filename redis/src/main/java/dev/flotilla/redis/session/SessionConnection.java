@@ -16,7 +16,8 @@ import org.jspecify.annotations.Nullable;
 public interface SessionConnection {
   /**
    * Applies admission control. Called before each command starts or is queued in a MULTI, and again
-   * if the session delays the command instead of passing a TRYAGAIN error on to the client.
+   * for each retry. The session retries a blocking command, MULTI or subscription change that gets
+   * TRYAGAIN, because that error would make task queue workers and subscribers stop.
    *
    * @return null to admit the command, or the error to reply with
    */
@@ -52,7 +53,7 @@ public interface SessionConnection {
 
   void endWaiting();
 
-  /** Closes the connection. A pending subscription change gets no reply. */
+  /** Closes the connection. An unfinished SUBSCRIBE or UNSUBSCRIBE gets no reply. */
   void disconnect(Subscriber.DisconnectReason reason);
 
   RespVersion version();

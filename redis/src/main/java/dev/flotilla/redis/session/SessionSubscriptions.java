@@ -46,8 +46,8 @@ final class SessionSubscriptions {
           Subscriber.Counts newCounts = target.subscriber.counts();
           target.channel.send(() -> confirm(command, reply, newCounts));
         };
-    // The numbers are the positions, on this connection, of this command and of the last one
-    // received.
+    // A connection numbers its commands in order. Pass the number of this command and that of the
+    // last one received.
     var change =
         new Subscriber.Change(spec, command.arguments, command.number, queue.lastNumber(), onReply);
     context.link().toEngine().execute(() -> target.subscriber.submit(change));

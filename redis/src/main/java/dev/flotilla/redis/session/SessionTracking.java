@@ -21,8 +21,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The per-connection side of CLIENT TRACKING. The table of tracked keys belongs to the engine loop
  * (the one event loop that owns the state shared by all connections), so a reply is delayed until
- * that loop has registered the keys that were read. An invalidation that is already due then
- * directly follows the reply, through the same ordered channel.
+ * that loop has registered the keys that were read. If such a key has changed meanwhile, its
+ * invalidation directly follows the reply, because both pass through one ordered {@link
+ * PushChannel}.
  *
  * <p>The methods of {@link InvalidationInbox} are called on the engine loop, and all others on the
  * connection's event loop.

@@ -29,8 +29,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class Sorting {
   /**
-   * The cost of sorting one element or looking up one value, charged to the command's work budget,
-   * which is measured in bytes.
+   * The CPU cost of sorting one element or looking up one value, as an equivalent number of bytes
+   * processed. The balancer sums a command's costs, and moves an expensive command off the threads
+   * that short commands share.
    */
   private static final int ELEMENT_COST = 64;
 

@@ -174,7 +174,8 @@ final class ClaimCommands {
     long attempts = ATTEMPTS_FACTOR * count;
     Id next = Id.MIN;
     for (Pending pending : group.pending.between(start, Id.MAX, attempts + 1)) {
-      // The requested leaves are the pages, loaded or not, of the entries looked up so far.
+      // requestedLeafBytes() is the size of the pages, loaded or not, that hold the entries looked
+      // up so far.
       if (attempts-- == 0
           || claim.claimed.size() + deleted.size() == count
           || group.stream.requestedLeafBytes() >= StreamReplyBuilder.MAX_DELIVERED_BYTES) {

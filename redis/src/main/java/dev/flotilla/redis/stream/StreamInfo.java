@@ -136,7 +136,7 @@ final class StreamInfo {
   }
 
   /**
-   * Returns the first entry or nil, within a command's default ({@code ORDINARY}) memory limits.
+   * Returns the first entry or nil. {@code ORDINARY} holds the default limits on a reply's size.
    */
   private static Reply entryOrNull(List<TreeStream.Item> items) {
     return items.isEmpty()

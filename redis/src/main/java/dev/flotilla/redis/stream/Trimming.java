@@ -61,7 +61,11 @@ final class Trimming {
     return options.next();
   }
 
-  /** Rejects invalid combinations of options. */
+  /**
+   * Rejects invalid combinations of options.
+   *
+   * @param required whether MAXLEN or MINID must be given, as for XTRIM
+   */
   void validate(boolean required) {
     if (!hasStrategy() && limit > 0) {
       throw syntaxError("LIMIT cannot be used without specifying a trimming strategy");
@@ -113,6 +117,8 @@ final class Trimming {
 
   private long removeAcknowledged(TreeStream stream, long count) {
     long end = minId == null ? stream.size() : stream.countBelow(minId, false);
+    // The search skips unacknowledged entries. Approximate trimming gives up after about this many,
+    // and removes only what it has found by then.
     long maxSkipped = approximate ? DEFAULT_LIMIT : Long.MAX_VALUE;
     long removed = 0;
     for (IndexRange range :

@@ -25,7 +25,8 @@ import java.util.List;
 
 /**
  * The commands that treat a string as a bitmap. Bit 0 is the most significant bit of the first
- * byte. {@code READS_STRINGS} makes the balancer prefetch even large values for a command.
+ * byte. Before running a command, the balancer fetches its keys from the nodes. It omits large
+ * values unless the command has the flag {@code READS_STRINGS}.
  */
 public final class BitCommands {
   private static final String BAD_OFFSET = "ERR bit offset is not an integer or out of range";

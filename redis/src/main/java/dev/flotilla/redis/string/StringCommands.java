@@ -42,10 +42,11 @@ public final class StringCommands {
   private StringCommands() {}
 
   /**
-   * Registers the commands. {@code READS_STRINGS} makes the balancer fetch even large values before
-   * it runs the handler, and {@code PLAIN_GET} lets it reply from its cache without the handler. A
-   * {@code PlainSet.Form} locates the value and the TTL of a SET that can be sent without reading
-   * its key.
+   * Registers the commands. Before a handler runs, the balancer prefetches the command's keys, but
+   * omits large values unless the command has {@code READS_STRINGS}. {@code PLAIN_GET} lets the
+   * balancer reply from its cache without the handler. A SET with no option but a TTL goes to the
+   * key's Raft group without any read, and its {@code PlainSet.Form} says which arguments are the
+   * value and the TTL.
    */
   public static void register(CommandTable.Builder table) {
     KeyPositions key = KeyPositions.FIRST;
@@ -328,7 +329,7 @@ public final class StringCommands {
   private static Reply mget(CommandContext context, List<ByteString> arguments) {
     List<Reply> values = new ArrayList<>(arguments.size() - 1);
     for (ByteString key : new Options(arguments, 1).rest()) {
-      // The command fails if a key's type is not known, because a later release wrote it.
+      // knownType() fails the command if the key has a type that only a later release knows.
       Item item = context.get(key);
       values.add(
           item != null && item.knownType() == KeyType.STRING

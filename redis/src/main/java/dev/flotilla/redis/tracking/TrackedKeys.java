@@ -80,7 +80,8 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
 
   public TrackedKeys(Watches watches, TaskLoop loop) {
     this.loop = loop;
-    // NOTES selects all events, without values but with the notes that identify their writers.
+    // NOTES selects all events, without values but with each write's note, an attachment that
+    // identifies the writing connection.
     this.watch = new OnDemandWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
   }
 

@@ -64,8 +64,8 @@ public final class Tracker {
   }
 
   /**
-   * Returns the origin ID with which this connection must tag its writes for NOLOOP, or 0 if NOLOOP
-   * is off.
+   * Returns the random ID that this connection attaches to its writes, or 0 if NOLOOP is off.
+   * Change events carry the ID, so that the connection gets no invalidations for its own writes.
    */
   public long originTag() {
     return mode.noLoop() ? origin : 0;
@@ -131,7 +131,8 @@ public final class Tracker {
         && (redirect == null || redirect.inbox.isClosed() || redirect.inbox.mayRead(keyRange))) {
       unsent.computeIfAbsent(prefix, _ -> new LinkedHashSet<>()).add(name);
     } else if (mayRead || !isBroadcast()) {
-      // The client may have cached the key, but the receiver is not permitted to see its name.
+      // The client may have cached the key, but the connection that receives the invalidations is
+      // not permitted to see its name.
       mustInvalidateAll = true;
     }
     table.markForFlush(this);

@@ -204,7 +204,8 @@ final class ExpiringFields {
 
   /**
    * Returns the expiry header to store in the hash's root, or null if no field with a deadline is
-   * stored. The key's own expiry time is left 0, for its Raft group to fill in.
+   * stored. The header's first field, the expiry time of the whole key, is left 0, because the Raft
+   * group that stores the key sets it on each write.
    */
   @Nullable FieldExpiry header(boolean hasPersistentFields) {
     watermark = expiredCount == 0 ? 0 : watermark;

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The working set of one collection's B+tree pages during one command. Changes are buffered, and
- * written to the {@link KeyView} only by {@link #save}. Every page except the root is stored as a
- * <i>part</i> (a numbered sub-record of the key), and has a <i>stamp</i> (a random version tag that
- * its parent also stores).
+ * written to the {@link KeyView} (the command's transactional view of the database) only by {@link
+ * #save}. Every page except the root is stored as a <i>part</i> (a numbered sub-record of the key),
+ * and has a <i>stamp</i> (a random version tag that its parent also stores).
  *
  * <p>Accessing a page that is not loaded requests it, and marks the store as incomplete. The
  * command is then rerun once the page has been fetched.
@@ -36,8 +36,9 @@ final class PageStore {
   static final int HASH_BYTES = 7;
 
   /**
-   * The maximum page bytes that a command may visit under its initial limits. This limit also stops
-   * the traversal of a malformed imported tree whose pages point to the same children repeatedly.
+   * The maximum page bytes that a command may visit at first. A command that needs more is rerun
+   * with raised limits. This limit also stops the traversal of a malformed imported tree whose
+   * pages point to the same children repeatedly.
    */
   private static final long MAX_TOUCHED_BYTES = 256 << 20;
 

@@ -60,8 +60,9 @@ public final class PendingEntries {
   }
 
   /**
-   * Returns up to {@code count} of one consumer's pending entries in an ID range. Both indexes must
-   * agree, unless a page is not loaded yet, in which case the command will be rerun.
+   * Returns up to {@code count} of one consumer's pending entries in an ID range. B+tree pages are
+   * fetched on demand, and a command that lacked one is rerun. Unless a page is missing, both
+   * indexes must agree.
    */
   public List<Pending> between(Id first, Id last, long count, Consumer owner) {
     List<Pending> found = new ArrayList<>();

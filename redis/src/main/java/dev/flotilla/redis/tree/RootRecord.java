@@ -173,7 +173,8 @@ final class RootRecord {
     if (!hasParts) {
       partNumbers.releaseAll();
     }
-    // Trimming caps the free list, and returns an upper bound on its encoded size.
+    // trim() forgets some free part numbers if there are too many to store, and returns an upper
+    // bound on the free list's encoded size.
     byte[] value = new byte[maxBytes + partNumbers.trim()];
     CodedOutputStream out = CodedOutputStream.newInstance(value);
     try {

@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Lookup, insertion and removal in one of the B+trees that store a Redis collection. Inner pages
  * count the elements below each child, which allows access by rank. The root page is stored in the
- * key's value, and every other page in a separate record that is loaded on demand. A change whose
- * leaf is not loaded is skipped, because the command is rerun once the page has been fetched.
+ * key's value, and every other page in a separate record that is loaded on demand. This code runs
+ * in a balancer, which fetches the pages from the cluster and sends its changes back. A change
+ * whose leaf is not loaded is skipped, because the command is rerun once the page has been fetched.
  */
 final class Tree {
   /** The memory of an entry's length prefixes and of its offset in a decoded page. */

@@ -219,8 +219,8 @@ public final class TreeHash extends StoredCollection<HashField> {
   @Override
   public void save() {
     if (expiring != null && store.hasChanged()) {
-      // The header summarizes the deadlines, including when the whole hash expires if it has no
-      // persistent fields.
+      // A header in the key's value summarizes the deadlines. If no field is persistent, it also
+      // says when the whole hash expires.
       store.root.fieldExpiry = expiring.header(tree.size() > 0);
     }
     super.save();

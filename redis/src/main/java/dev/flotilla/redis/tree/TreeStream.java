@@ -125,7 +125,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
 
   /**
    * Returns the total size of the leaves that {@link #get} has requested, whether or not they are
-   * loaded yet, so that a command can stop before it requests too much.
+   * loaded yet, so that a command can estimate the size of its reply.
    */
   public long requestedLeafBytes() {
     return requestedLeafBytes;

@@ -209,8 +209,8 @@ public interface CommandContext extends KeyView {
   long publish(ByteString channel, ByteString message, boolean isSharded);
 
   /**
-   * Adds a keyspace notification for a key that the command modifies. The event follows any that
-   * the command's entry in the command table declares for all changed keys.
+   * Adds a keyspace notification for a key that the command modifies. A command may also be
+   * registered with a default event for every key that it changes, which is sent first.
    */
   void notifyKeyEvent(ByteString key, KeyEvent event);
 

@@ -45,7 +45,8 @@ public interface JobLimits {
   }
 
   /**
-   * Accounts for the B+tree pages that the running command copies. A negative size releases them.
+   * Accounts for the pages of a collection's B+tree that the running command keeps in memory to
+   * modify them. A negative size releases them.
    */
   default void chargePageMemory(long moreBytes) {}
 

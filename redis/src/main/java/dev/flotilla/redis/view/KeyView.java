@@ -138,7 +138,7 @@ public interface KeyView {
 
   /**
    * Replaces the target key with a non-expiring copy of a collection, and defers reading its parts
-   * until the commit. Returns false unless the job is large.
+   * until the commit. Does nothing and returns false unless the job is large.
    */
   default boolean copyLazily(ByteString key, Item item, KeyView target, ByteString targetKey) {
     return false;

@@ -101,7 +101,8 @@ public final class OnDemandWatch {
   }
 
   /**
-   * Changes the event filter. An open watch is closed, and hands its position over to a new one.
+   * Changes the event filter. An open watch is closed, and a new one continues after the last event
+   * that it has read.
    */
   public void setFilter(EventFilter next) {
     Reader old = next.equals(filter) ? null : reader;

@@ -12,11 +12,11 @@ import org.jspecify.annotations.Nullable;
 /**
  * The FIFO queue of blocked commands that wait for a value of one type at one key.
  *
- * <p>To avoid a thundering herd, commands are woken in successive <i>rounds</i>, each of which
- * usually commits as one batch. Rounds grow until a command finds nothing, so a single element
- * reruns only two commands however long the queue is, and many elements need few commits. XREAD
- * consumes nothing, so one round wakes all such readers. Each consumer group has a separate queue,
- * because its members do compete for entries.
+ * <p>To avoid a thundering herd, commands are woken in successive <i>rounds</i>. The commands of a
+ * round run again, and their writes usually share one commit. Rounds grow until a command finds
+ * nothing, so a single element reruns only two commands however long the queue is, and many
+ * elements need few commits. XREAD consumes nothing, so one round wakes all such readers. Each
+ * consumer group has a separate queue, because its members do compete for entries.
  */
 final class WaitQueue {
   /**

@@ -21,10 +21,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The blocked commands of one balancer, kept in per-key wait queues and woken when their keys
- * change. A <i>ticket</i> is a sequence number that orders command arrivals, reruns and key
- * changes. A type's {@link WaiterKind} says which commands can wait for it: none, pops, or
- * non-consuming stream readers. This class is confined to the engine loop (the one event loop that
- * owns the state shared by all Redis connections).
+ * change. A woken command is rerun, and waits again if it finds nothing. A <i>ticket</i> is a
+ * sequence number that orders command arrivals, reruns and key changes. A type's {@link WaiterKind}
+ * says which commands can wait for it: none, pops, or non-consuming stream readers. This class is
+ * confined to the engine loop (the one event loop that owns the state shared by all Redis
+ * connections).
  */
 public final class Waiters {
   /**
@@ -128,8 +129,8 @@ public final class Waiters {
     long now = newTicket();
     for (WaitQueue queue : waiter.group.queues) {
       if ((queue.groups.size() > 1 || waiter.group.waiters.size() > 1) && !queue.isNonConsuming()) {
-        // Any change has woken an earlier waiter, and the queue keeps waking waiters until the key
-        // is empty.
+        // The queue already had a waiter, which any change has woken. The queue then wakes further
+        // waiters until the key is empty, so this one misses nothing.
         continue;
       }
       int bucket = bucket(queue.key.key());

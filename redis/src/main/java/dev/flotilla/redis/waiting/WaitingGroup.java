@@ -7,8 +7,9 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * The blocked commands that wait for the same keys. They share one entry in each key's wait queue,
- * so adding or removing a waiter costs the same for one key as for hundreds.
+ * The blocked Redis commands (waiters), such as BLPOP, that wait for the same keys. They share one
+ * entry in each key's wait queue, so adding or removing a waiter costs the same for one key as for
+ * hundreds.
  */
 final class WaitingGroup {
   /** Orders waiters oldest first. A ticket is an ascending sequence number. */

@@ -119,10 +119,11 @@ final class MetaBackups implements AutoCloseable {
   }
 
   /**
-   * Returns the inputs of an update: the group's time, how far that time is ahead of the voters'
-   * wall clocks, and the feature level (the cluster-wide version that enables new formats). The
-   * time is compared with what a quorum's clocks have reached. While a voter is down, a single slow
-   * clock can hold that value back, so the amount is capped by what this node's clock confirms.
+   * Returns the inputs of an update: the group's time, its lead over the wall clocks, and the
+   * feature level (the cluster-wide version that enables new formats). The group's time never goes
+   * back, so it leads after the clocks were set back. {@code time.aheadMillis()} is the lead over
+   * the time that a quorum's clocks have reached. While a voter is down, a single slow clock can
+   * inflate that value, so it is capped at the lead over this node's clock.
    */
   private static BackupRecords.UpdateContext updateContext(
       BackupHandler.GroupTime time, int featureLevel) {

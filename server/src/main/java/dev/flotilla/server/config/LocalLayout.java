@@ -256,8 +256,9 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
 
   /**
    * Returns the default Redis address of a local balancer with the given HTTP port, or empty if
-   * that would be a privileged port. The address is not written to the cluster file, because
-   * additional balancers read the same file and earlier releases reject a Redis setting in it.
+   * that would be a privileged port. The address is not written to the cluster file, because it
+   * would then also apply to any other balancer that is started with that file, and because earlier
+   * releases reject a Redis setting.
    */
   public static Optional<Endpoint> defaultRedisEndpoint(int httpPort) {
     int port = REDIS_PORT + httpPort - BALANCER_PORT;

@@ -20,8 +20,9 @@ import java.util.Set;
  */
 final class PortChecks {
   /**
-   * The maximum number of Redis Sentinel master names. Each name is served by one balancer, which
-   * must be able to hand all its names over to other balancers in one transaction.
+   * The maximum number of Redis Sentinel master names. Each name points clients to one balancer. A
+   * balancer that shuts down reassigns all its names in one transaction of the metadata group, so
+   * their number must be bounded.
    */
   private static final int MAX_MASTERS = 32;
 
@@ -39,8 +40,8 @@ final class PortChecks {
       addSocket("nodes." + node.name() + ".http", node.http(), owners);
     }
     if (ConfiguredBalancers.hasUnlisted(config)) {
-      // A flag may give the "balancer" section the address of an entry in "balancers", so the
-      // section is not checked against those entries.
+      // A command-line flag may set the "balancer" section's address to that of an entry in
+      // "balancers", so such a duplicate is allowed.
       checkBalancer("balancer.", config.balancer().addresses(), config, new HashMap<>(owners));
     }
     Set<String> names = new HashSet<>();

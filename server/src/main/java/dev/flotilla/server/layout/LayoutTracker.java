@@ -28,8 +28,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A state is persisted before the node acts on it, so that a restart finds every group that the
  * node has opened. Only changes to the slot table or to a move (slot migration) are persisted
- * lazily, because the slots are unavailable while such a change propagates, and each group stores
- * which slots it owns anyway.
+ * lazily. Migrating slots are unavailable while such a change propagates, so waiting for the disk
+ * would prolong their outage. Each group stores which slots it owns anyway.
  */
 public final class LayoutTracker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutTracker.class);

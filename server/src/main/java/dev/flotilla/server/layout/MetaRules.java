@@ -72,7 +72,8 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
    * Returns a retryable error message if the command needs a higher feature level than the cluster
    * has, or null otherwise. Only the commands of KV groups, which own the slots, are checked. A
    * replica of an earlier release would execute such a command differently and diverge. A retry may
-   * succeed, because the sender can learn of a new level before this node does.
+   * succeed, because the client or balancer that sent the command can learn of a new level before
+   * this node does.
    */
   @Override
   public @Nullable String retryReason(Request request) {

@@ -65,9 +65,9 @@ public final class CacheBudget {
   }
 
   /**
-   * Returns a group's weight. Sharded ({@code KV}) groups get more memory than etcd-style ({@code
-   * MVCC}) ones, because they have the most keys and every write reads the record that it replaces.
-   * The metadata group is small and rarely written.
+   * Returns a group's weight. {@code KV} groups, which own the slots, get more memory than the
+   * {@code MVCC} groups behind the etcd API, because they have the most keys and every write reads
+   * the record that it replaces. The metadata group is small and rarely written.
    */
   private static int shares(ClusterConfig.Group group) {
     return switch (group.kind()) {

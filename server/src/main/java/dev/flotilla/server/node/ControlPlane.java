@@ -97,8 +97,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final RouterEnvironment environment;
 
   /**
-   * Sends each request to its group's leader. {@code forInternal} gives these requests a client's
-   * privileges, but keeps them from being counted as an application's.
+   * Sends each request to its group's leader. These requests have only a client's privileges.
+   * {@code forInternal} keeps them out of the nodes' statistics of application traffic.
    */
   private final Router router;
 
@@ -145,7 +145,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     this.moveListener = moveListener;
     this.faultInjector = faultInjector;
     this.clusterFile = clusterFile;
-    // The directory's "level" holds its recorded versions. Migrated data has release 0.2's format.
+    // level() returns the versions recorded in the directory. A migrated directory has the format
+    // version of release 0.2.
     this.isMigrated = directory.level().format() == Levels.V0_2;
     this.node = node;
     this.groups = groups;

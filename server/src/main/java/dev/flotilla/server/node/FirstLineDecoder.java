@@ -23,7 +23,10 @@ final class FirstLineDecoder extends ByteToMessageDecoder {
    */
   private static final Pattern HTTP = Pattern.compile("(?!SET [^/])[A-Z]+ \\S+ HTTP/[0-9.]+\r?");
 
-  /** The longest line that may be HTTP and that needs no memory reservation. */
+  /**
+   * The longest first line that may be HTTP. A longer line needs {@link
+   * Listener#reserveLargeBuffer} to be buffered.
+   */
   private static final int MAX_SMALL_LINE_BYTES = KvRequest.SMALL_RESPONSE_BYTES;
 
   /** Receives the detected protocol. */

@@ -255,7 +255,7 @@ final class LineProtocol {
     return switch (result.getStatus()) {
       case STATUS_NOT_FOUND -> Json.object("value", null);
       case STATUS_OK ->
-          result.getValueBytes() > 0 // written before the limit was lowered
+          result.getValueBytes() > 0 // written before maxValueBytes was lowered
               ? error("TOO_LARGE", "the value has " + result.getValueBytes() + " bytes")
               : result.getValue().isValidUtf8()
                   ? Json.object("value", result.getValue().toStringUtf8())

@@ -26,10 +26,12 @@ import org.slf4j.LoggerFactory;
  * Resources that the nodes of one process share: event loops, and the storage engines' memory and
  * threads. Must be closed after the last node has stopped.
  *
- * @param flushes runs the background flushes of the replicas' write-back caches
+ * @param flushes runs the background flushes of the write-back caches, in which replicas buffer
+ *     writes before RocksDB
  * @param reclaims reclaims the disk space of deleted records
  * @param caches the heap budget of the write-back caches
- * @param largeValues the cache of large values that watchers have yet to read
+ * @param largeValues the cache of recently written large values, from which watch events get their
+ *     values
  */
 public record NodeResources(
     Network network,
@@ -92,8 +94,8 @@ public record NodeResources(
   }
 
   /**
-   * Creates the cache of large values. The values are softly referenced, because a watcher can
-   * recover if one is dropped under memory pressure.
+   * Creates the cache of large values. The values are softly referenced, so that the garbage
+   * collector can drop them under memory pressure.
    */
   private static LargeValues largeValues(ProcessSize size) {
     return new LargeValues(
@@ -113,7 +115,8 @@ public record NodeResources(
         TimeUnit.SECONDS,
         new LinkedBlockingQueue<>(replicas),
         Thread.ofPlatform().daemon().name("state-writer").factory(),
-        // A replica that needs a discarded flush runs it on its own thread.
+        // If the queue is full, the task is dropped. The replica then flushes on its own thread
+        // when it would otherwise wait for that task.
         new ThreadPoolExecutor.DiscardPolicy());
   }
 

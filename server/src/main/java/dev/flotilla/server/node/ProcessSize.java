@@ -12,8 +12,9 @@ import java.util.Properties;
  * @param source a description of where that setting came from
  * @param heapBytes the actual heap limit, which {@code FLOTILLA_JAVA_OPTS} may have changed
  * @param directBytes the direct memory limit, for network buffers
- * @param cacheBytes the total heap for the replicas' write-back caches. Their in-memory histories
- *     of recent changes get the same amount
+ * @param cacheBytes the total heap for the write-back caches, in which replicas buffer writes
+ *     before RocksDB. The replicas' in-memory histories of recent changes, which serve watches, get
+ *     the same amount
  */
 public record ProcessSize(
     long memoryBytes, String source, long heapBytes, long directBytes, long cacheBytes, int cores) {
@@ -84,8 +85,8 @@ public record ProcessSize(
     return new RocksDbResources.Options(
         cache,
         Math.min(cache / 2, MAX_MEMTABLE_BYTES),
-        // A memtable should hold all writes between two Raft log compactions, so that they become
-        // one SST file.
+        // Each Raft log compaction flushes the memtable. A memtable should hold all writes between
+        // two of them, so that those become one SST file.
         Math.clamp(cache / 4, 8 * MIB, 64 * MIB),
         flushThreads(),
         Math.clamp(cores / 4, 1, 8));

@@ -4,7 +4,8 @@ import dev.flotilla.raft.core.RaftOptions;
 
 /**
  * Decides whether to enable quiescence, in which the idle Raft groups that a node leads stop
- * sending heartbeats and rely on less frequent keep-alives.
+ * sending heartbeats. The node instead sends each peer one less frequent keep-alive for all those
+ * groups.
  */
 final class QuiescencePolicy {
   /** The number of groups at which the cost of heartbeats outweighs any drawback of quiescence. */

@@ -158,8 +158,8 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
   }
 
   /**
-   * Waits for the running call, because the data directory is unlocked next. The thread is never
-   * interrupted, because that would close its file channels.
+   * Waits for the running call, because the stopping node then releases its lock on the data
+   * directory. The thread is never interrupted, because that would close its file channels.
    */
   @Override
   public void close() {

@@ -72,7 +72,7 @@ final class StateMachines {
   /**
    * Returns the factory for a group's state machine. The slots, their epoch (the version of the
    * assignment) and the settings initialize a {@code KV} group that has no state yet. A group that
-   * is added to a running cluster owns no slots in the table.
+   * is added to a running cluster starts without slots.
    */
   ReplicaSpec.StateMachineFactory factoryFor(
       ClusterConfig.Group group, SlotTable slots, KvSettings settings) {
@@ -114,9 +114,10 @@ final class StateMachines {
   }
 
   /**
-   * Returns the size of a replica's write-back cache. A {@code KV} replica gets its memory share
-   * twice, for the cache and for its in-memory history of recent changes. The history rounds its
-   * share down to a power of two, and the cache gets the remainder.
+   * Returns the size of a replica's write-back cache. The process's cache memory is divided into
+   * shares. An {@code MVCC} replica gets one. A {@code KV} replica gets two, for the cache and for
+   * its in-memory history of recent changes. The history rounds its share down to a power of two,
+   * and the cache gets the remainder.
    */
   private int writeBackBytes(ClusterConfig.Group group) {
     int share = shared.caches().allocate(node, group);

@@ -76,8 +76,8 @@ final class StatusMeters {
   }
 
   private static double ageSeconds(BackupStatus status, boolean exists, long ageMillis) {
-    // Ages are unknown if the node has only its own clock, and that is behind the backups'
-    // timestamps.
+    // Ages are unknown if a backup's timestamp lies in the future, as happens when this node's
+    // clock is behind.
     if (status.getAgesUnknown()) {
       return Double.NaN;
     }

@@ -18,10 +18,11 @@ import org.jspecify.annotations.Nullable;
  * be placed at any time after their call or not at all. They are tried last, because most histories
  * do not need them.
  *
- * <p>Two pruning rules apply, and neither loses a solution. First, a state is skipped if its rank
- * (a model-defined number that never decreases) is above that of a remaining response. Second, an
- * indeterminate operation is not placed directly before an operation that is possible without it,
- * because leaving it out allows at least the same continuations, including placing it later.
+ * <p>Two pruning rules apply, and neither loses a solution. First, a state has a rank, a number
+ * that no operation decreases, such as the key's revision. A state is abandoned if the response of
+ * an unplaced operation shows a lower rank. Second, an indeterminate operation is not placed
+ * directly before an operation that is possible without it, because leaving it out allows at least
+ * the same continuations, including placing it later.
  *
  * @param <S> the type of the model's state
  */

@@ -25,7 +25,8 @@ public final class TransactionRecorder {
    * Records the start of a transaction, whose outcome counts as unknown until one is reported. Must
    * be called before the request is sent.
    *
-   * @param steps the transaction's appends, and the earlier reads that the transaction validates
+   * @param steps the transaction's appends, and the client's earlier reads whose results must still
+   *     be current for it to commit
    */
   public synchronized PendingTransaction begin(List<? extends Access> steps) {
     int id = transactions.size() + 1;

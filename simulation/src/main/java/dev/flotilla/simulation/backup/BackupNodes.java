@@ -43,7 +43,10 @@ final class BackupNodes {
 
   private final SimulatedControlPlane controlPlane;
 
-  /** The client whose numbered sequential writes reveal an inconsistent cut. */
+  /**
+   * A client that writes 1, 2, 3 and so on across the groups, each after the previous write is
+   * acknowledged. A cut that contains a write but lacks an earlier one is inconsistent.
+   */
   private final WriteChain sequentialWriter;
 
   private final SplittableRandom random;

@@ -275,9 +275,10 @@ final class RestoreCheck {
   }
 
   /**
-   * Checks that the transaction's primary group ("anchor" on the wire) rejects a late Commit as
-   * fenced. The coordinator of a large (multi-step, two-phase locking) transaction may outlive a
-   * restore that has dropped its write intents.
+   * Checks that a late Commit is rejected as fenced by the transaction's primary group ("anchor" on
+   * the wire), which stores the commit decision. A restore drops the uncommitted writes of a large
+   * (multi-step, two-phase locking) transaction, but its coordinator may survive and still try to
+   * commit.
    */
   private void requireRefused(StateMachine primary, Command commit) {
     CommandResult result =

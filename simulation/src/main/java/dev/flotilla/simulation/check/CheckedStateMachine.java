@@ -200,7 +200,9 @@ record CheckedStateMachine(
     return machine.leadsToSpace(command);
   }
 
-  /** Returns whether the request is accepted although it exceeds the group's size limit. */
+  /**
+   * Returns whether the request is accepted although it exceeds the group's limit on request size.
+   */
   @Override
   public boolean acceptsLarge(byte[] request, boolean isCommand) {
     return machine.acceptsLarge(request, isCommand);

@@ -76,8 +76,9 @@ final class ElectionRestrictionChecker {
   }
 
   /**
-   * Returns whether a replica's vote counts. Once the membership has registered any incarnation,
-   * only the votes of registered incarnations count.
+   * Returns whether a replica's vote counts. A membership records each member's incarnation, to
+   * exclude a replica that has lost its disk. A new group has recorded none yet, and counts every
+   * vote.
    */
   static boolean voteCounts(Membership membership, int node, long incarnation) {
     long registered = membership.incarnationOf(node);

@@ -90,8 +90,8 @@ public record HealthChecker(World world, NodeConditions conditions) {
                         each, NodeCondition.MAYBE_UNHEALTHY, atNanos, FAULT_LOOKBACK_NANOS)
                     > 0)
             .toList();
-    // A node has few links. If most lead to unhealthy nodes, failure detection cannot determine
-    // which end is at fault.
+    // Network symptoms are measured on a node's heartbeats with only a few peers. If most of those
+    // peers are unhealthy, failure detection cannot determine which end is at fault.
     boolean isLinkSymptom =
         mark.getSymptom() == Symptom.SYMPTOM_PACKET_LOSS
             || mark.getSymptom() == Symptom.SYMPTOM_LATE_HEARTBEATS;

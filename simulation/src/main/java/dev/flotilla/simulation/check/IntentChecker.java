@@ -33,9 +33,10 @@ import org.jspecify.annotations.Nullable;
  * in the primary slot ("anchor" on the wire) is the primary lock, which has a lease. An attempt's
  * ballot is its priority in lock conflicts, where the lower ballot is the older one.
  *
- * <p>The protocol's steps are Lock, Stage (store a collection's new pages), Prepare, Commit or
- * Abort, and Resolve (apply or drop intents). A Resolve does not report which intents it has
- * removed, so a header's keys count as possibly locked from its first Resolve to its last.
+ * <p>The protocol's steps are Lock, Stage (store the new B+tree pages of a Redis collection),
+ * Prepare, Commit or Abort, and Resolve (apply or drop intents). A Resolve does not report which
+ * intents it has removed, so a header's keys count as possibly locked from its first Resolve to its
+ * last.
  */
 final class IntentChecker {
   private static final String APPLIED_RULE = "intents are applied exactly if a decision lists them";
@@ -318,8 +319,9 @@ final class IntentChecker {
   }
 
   /**
-   * Checks a large transaction's snapshot read that was served from the newest state of its group.
-   * The snapshot's owner is the reading attempt, and its part holds the reads for this group.
+   * Checks a large transaction's read of several keys, served by a replica that has applied the
+   * same log entries as this model. {@code getOwner()} is the reading attempt, and {@code
+   * getPart()} holds its reads in this group.
    */
   void checkRead(Snapshot snapshot, QueryResult result) {
     if (result.getLocked().getAttempt().equals(snapshot.getOwner())) {

@@ -243,7 +243,8 @@ public final class InvariantChecker implements RunObserver {
     boolean isLeader = status.role() == Role.LEADER;
     logs(group).check(node, view, index -> replica.durability.onTruncatedAfter(index, view));
     checksums.check(node, group, status);
-    // Balancers with a read cache validate it by roll calls, which must reflect this commit.
+    // Record how far the leader has committed, to check that later roll calls report no older
+    // state.
     StateMachine machine = isLeader && world.hasReadCaches() ? host.stateMachine(group) : null;
     if (machine != null) {
       rollCalls.recordCommit(group, machine.applied().index(), status.term());

@@ -130,7 +130,8 @@ public final class KvCommandChecker implements CommandChecker {
   }
 
   private void checkBatch(long index, Command command, CommandResult result) {
-    // A batch is deduplicated as a whole, in the client's session in one slot.
+    // A batch of writes may span slots, but has one sequence number, which is deduplicated in the
+    // slot that the batch names as its session slot.
     if (!isFirstExecution(index, command.getBatch().getSessionSlot(), command, result)) {
       marks.hitIf(result.getStatus() == Status.STATUS_OK, CoverageMark.BATCH_ANSWERED_FROM_SESSION);
       return;
@@ -278,8 +279,8 @@ public final class KvCommandChecker implements CommandChecker {
   @Override
   public void onQueried(int node, long index, byte[] queryBytes, byte[] result) {
     Query query = parse(Query.parser(), queryBytes);
-    // A snapshot query reads several keys at one instant. Its owner, if any, is the large
-    // transaction that sent it.
+    // A snapshot query reads several keys at one instant. If a large transaction sent the query,
+    // the field "owner" names that transaction.
     if (query.getSnapshot().hasOwner() && index == lastIndex) {
       transactions.checkLargeTxnRead(query, parse(QueryResult.parser(), result));
     }
@@ -316,8 +317,8 @@ public final class KvCommandChecker implements CommandChecker {
     int slot = Slots.of(key.toByteArray());
     slotOwnership.checkResponse(group, index, slot, response.getStatus());
     // Access times are recorded to check that a slot's new group never serves it at an earlier time
-    // than its old group did. The keys whose changes the history records (CHECKED_PREFIX) are
-    // exempt, because the simulated clients also read them with stale reads.
+    // than its old group did. Keys under CHECKED_PREFIX are exempt, because the simulated clients
+    // also read them from replicas that may lag.
     if (!key.startsWith(KeyHistory.CHECKED_PREFIX)
         && slotOwnership.servedAt(group, index).slots().get(slot)) {
       slotOwnership.recordAccess(slot, response.getClockMillis());

@@ -120,7 +120,8 @@ public final class MetadataChecker implements CommandChecker {
           "frozen slots do not change",
           move.getProblem(),
           after);
-      // A move cannot proceed while the clocks of its two groups differ too much.
+      // Keys expire by their group's clock, so a move waits while the clocks of its two groups
+      // differ too much.
       marks.hitIf(move.getProblem().contains("clocks"), CoverageMark.MOVE_WAITED_FOR_CLOCKS);
 
       if (move.getPhase() == MovePhase.MOVE_PHASE_WAITING) {
@@ -206,7 +207,7 @@ public final class MetadataChecker implements CommandChecker {
             require(isRemoved(id), "the id of a group is used once", "g" + id, after);
           } else if (isRemoved(id)) {
             marks.hit(
-                // Only groups that have taken part in a move are listed.
+                // A group has an entry in groupEpochs only if it has taken part in a move.
                 after.slots().groupEpochs().containsKey(id)
                     ? CoverageMark.GROUP_REMOVED
                     : CoverageMark.EMPTY_GROUP_REMOVED);

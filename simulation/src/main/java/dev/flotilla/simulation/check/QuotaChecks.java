@@ -97,7 +97,8 @@ public final class QuotaChecks {
    */
   public static void requireCountedAfterRestore(
       List<Quota> quotas, long revision, Collection<StateMachine> groups) {
-    // Exact sizes include the Redis stream entries that release 0.5 did not count.
+    // The exactSizes flag makes a quota also count the Redis stream entries that release 0.5 left
+    // out.
     SetQuotas.Builder rules = SetQuotas.newBuilder().setRevision(revision);
     quotas.forEach(quota ->
         rules

@@ -31,8 +31,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class RaftLogChecker {
   /**
-   * The number of checks for which a removed leader may stay leader. A leader that learned of its
-   * committed removal from a snapshot steps down only after the next commit.
+   * The number of calls of {@link #check} for which a leader may stay leader after its removal from
+   * the group. A leader that learned of its committed removal from a snapshot steps down only after
+   * the next commit.
    */
   private static final int MAX_CHECKS_AFTER_REMOVAL = 20;
 

@@ -80,7 +80,8 @@ public final class TxnChecker {
    * An attempt's lock on its keys in one slot.
    *
    * @param group the group in which the lock was acquired
-   * @param number the slot's revision at the Prepare
+   * @param number the value of the slot's revision counter at the Prepare, which distinguishes this
+   *     lock from one that a delayed duplicate of the Prepare takes later
    */
   private record Lock(int group, LockId lockId, long number, List<KeyEffect> keys) {}
 
@@ -214,7 +215,8 @@ public final class TxnChecker {
           throw new Violation(
               UNCHANGED_RULE, key.key().toStringUtf8() + " has expired under its lock");
         }
-        // A read may ignore a lock that was acquired after the read began.
+        // A read that is retried after waiting for a lock ignores newer locks in that slot, because
+        // their transactions had not committed when the read began.
         marks.hitIf(
             key.change() != null && response.getStatus() == Status.STATUS_OK,
             CoverageMark.READ_PASSED_LATER_LOCK);
@@ -443,7 +445,8 @@ public final class TxnChecker {
     if (!hasDecision) {
       intents.checkAbort(step, attempt);
     }
-    // A large transaction is not aborted while its coordinator's lease is valid.
+    // The coordinator of a large transaction keeps renewing a lease, and an Abort is rejected until
+    // that lease expires.
     if (step.result().getStatus() == Status.STATUS_IN_PROGRESS) {
       return;
     }

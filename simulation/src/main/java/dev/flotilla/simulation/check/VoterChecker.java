@@ -58,8 +58,8 @@ public final class VoterChecker {
   }
 
   /**
-   * Checks one membership change. A voter that is temporarily a learner after losing its disk does
-   * not count as removed.
+   * Checks one membership change. A voter that loses its disk becomes a learner until it has caught
+   * up again, and does not count as removed.
    */
   private void checkChange(int group, Observation before, Membership current) {
     List<Integer> removed =

@@ -100,8 +100,8 @@ public final class SimulatedControlPlane {
         1_024 << random.nextInt(3),
         2L << 10 << random.nextInt(6),
         1 + random.nextInt(4),
-        // The page size, the uncopied bytes at which the slots are frozen (blocked for the
-        // handover), and the records deleted per log entry.
+        // The bytes copied per request; the bytes left to copy at which the slots are blocked for
+        // the handover; and the records that the old group then deletes per log entry.
         128 << 10 << random.nextInt(3),
         random.nextInt(3) * 512,
         500 + random.nextInt(501),

@@ -30,8 +30,8 @@ public record SimulatedNodeCalls(
 
   @Override
   public CompletableFuture<Optional<NodeStatus>> status(int node, String address) {
-    // A node requests statuses for its failure detector. If a stall of that detector is pending as
-    // an injected fault, this call starts it just after the statuses arrive.
+    // Only the failure detector makes a node request statuses. If the simulator has scheduled a
+    // fault that stalls this detector, the stall starts just after the statuses arrive.
     if (Topology.isNode(caller.endpoint())) {
       world.host(caller.endpoint()).healthFaults().onStatusRequest(world.timeline());
     }

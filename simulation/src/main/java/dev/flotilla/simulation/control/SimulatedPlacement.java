@@ -119,7 +119,7 @@ public final class SimulatedPlacement {
           public void onPlan(Plan newest, ClusterState state) {
             plan = newest;
             plannedNanos = world.timeline().nowNanos();
-            // A waiting step is blocked by a safety limit, which waitsFor() describes.
+            // A waiting step is planned, but not yet safe to start. waitsFor() gives the reason.
             world.coverage().hitIf(!newest.waiting().isEmpty(), CoverageMark.STEP_WAITED);
             world
                 .coverage()

@@ -50,7 +50,7 @@ public final class StepInterceptor {
     RESPONSE_LOST,
     REQUEST_LATE,
     RESPONSE_LATE,
-    /** The caller sees a failure, but copies of the request arrive later. */
+    /** The control plane sees a failure, but copies of the request arrive later. */
     LOST_THEN_REPLAYED,
     REPLAYED
   }

@@ -19,8 +19,8 @@ record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBacku
 
   /**
    * How long a slot migration is delayed so that the agent can take a consistent cut (one log
-   * position per group). The delay is shorter than the time for which a migration may block its
-   * slots.
+   * position per group). A migration blocks requests while it hands its slots over, and aborts if
+   * that takes too long. This delay is below that timeout.
    */
   private static final long STEP_DELAY_NANOS = 180_000_000L;
 
@@ -90,9 +90,10 @@ record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBacku
   }
 
   /**
-   * Ends the faults. A group's clock never goes back, and slots migrate only between groups whose
-   * clocks agree, so all node clocks are advanced to the latest one. Offsets of a day or more are
-   * ignored, because such a jump would expire the clients' sessions.
+   * Ends the faults, and advances all node clocks to the latest one. Setting them back would not
+   * help: each group expires keys by a clock that follows its nodes' clocks but never goes back,
+   * and slots migrate only between groups whose clocks agree. Offsets of a day or more are ignored,
+   * because such a jump would expire the records that deduplicate clients' retries.
    */
   void heal() {
     backups.target().setDown(false);

@@ -23,7 +23,10 @@ public record FaultPlanner(
    */
   private static final int MIN_ISOLATION_MILLIS = 300;
 
-  /** Generates faults of the allowed kinds that need neither a control plane nor caches. */
+  /**
+   * Generates the basic faults: those of the allowed kinds that need neither a control plane nor
+   * balancers with read caches.
+   */
   public List<Fault> generate(Set<Kind> allowed) {
     EnumSet<Kind> enabled = EnumSet.noneOf(Kind.class);
     for (Kind kind : Kind.values()) {

@@ -25,7 +25,10 @@ import java.util.function.Consumer;
  * request that releases locks.
  */
 record StaleSteps(World world, Consumer<Request> deliver) {
-  /** How long the caller must delay a Commit so that the injected steps arrive first. */
+  /**
+   * How long a Commit must be delayed after {@link #sendBeforeCommit}, so that the injected steps
+   * arrive first.
+   */
   static final long HEAD_START_NANOS = 8_000_000;
 
   private static final int GAP_MILLIS = 2;
@@ -84,9 +87,9 @@ record StaleSteps(World world, Consumer<Request> deliver) {
       send(request, rollback(attempt), 0);
     } else if (Sequence.of(attempt) == Sequence.DUPLICATE_STEPS
         && step.getLargeStep().getLeaseMillis() == 0) {
-      // Duplicate every step but Begin and Renew. All steps of an attempt get the same delay,
-      // because a duplicate that stores writes has an effect only after the duplicate that locks
-      // their keys.
+      // Duplicate every step but Begin and Renew. An attempt first locks keys, and then sends its
+      // writes to them, which have no effect without the locks. All its duplicates therefore get
+      // the same delay, which keeps that order.
       double exponent = Math.sqrt(new SplittableRandom(attempt.getRandom()).nextDouble());
       send(request, step, Math.round(StrictMath.pow(MAX_DUPLICATE_DELAY_MILLIS, exponent)));
     }

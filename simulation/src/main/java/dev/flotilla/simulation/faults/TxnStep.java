@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The steps of a transaction at which the simulator can inject a fault. In two-phase commit,
  * Prepare locks keys, Commit stores the decision, Resolve applies or drops the locks, and Forget
- * deletes the decision. Snapshot is a read-only transaction's read.
+ * deletes the decision. Abort keeps a transaction that has no decision yet from ever committing.
+ * Snapshot is a read-only transaction's read.
  */
 public enum TxnStep {
   PREPARE(CoverageMark.DIED_AT_PREPARE),
@@ -22,7 +23,10 @@ public enum TxnStep {
   FORGET(CoverageMark.DIED_AT_FORGET),
   ABORT(CoverageMark.DIED_AT_ABORT),
   SNAPSHOT(CoverageMark.DIED_AT_SNAPSHOT),
-  /** A large transaction's Begin or Renew, which creates or extends its lease. */
+  /**
+   * A large transaction's Begin or Renew, which creates or extends the lease without which the
+   * transaction counts as abandoned.
+   */
   LEASE(CoverageMark.DIED_AT_LEASE),
   LOCK(CoverageMark.DIED_AT_LOCK),
   /** A large transaction stores a Redis collection's new B+tree pages before it commits. */

@@ -14,8 +14,8 @@ import java.util.stream.Stream;
  */
 final class BurstClients {
   /**
-   * The number of clients, well above the number of in-flight writes at which group commit starts
-   * to delay writes.
+   * The number of clients. A balancer delays writes to combine them only while many are in flight,
+   * and this number is well above that threshold.
    */
   private static final int CLIENTS = 40;
 
@@ -27,8 +27,8 @@ final class BurstClients {
   private static final int BURSTS_PER_BALANCER = 40;
 
   /**
-   * The mean number of increments per injected write rejection. A run has only a few, because each
-   * also stops the combining for a while.
+   * The mean number of increments per injected write rejection. A run has only a few, because a
+   * rejection, like a conflict, makes the balancer stop combining writes for a while.
    */
   private static final int INCREMENTS_PER_REFUSAL = 2_000;
 
@@ -74,8 +74,8 @@ final class BurstClients {
     private boolean isBusy;
 
     void send(SimulatedRedisPort port) {
-      // A MULTI waits until an unknown outcome is resolved, whereas a pipeline reports it to the
-      // client.
+      // If a commit's outcome is unknown, the balancer delays a MULTI's reply until it has found
+      // out, but reports the uncertainty for pipelined commands.
       boolean isMulti = random.nextBoolean();
       List<String> lines =
           isMulti

@@ -35,8 +35,8 @@ final class CounterSessions {
   private static final String GET_SCRIPT = "EVAL return^redis.call('GET',KEYS[1]) 1 ";
 
   /**
-   * A read whose key is too long to be cached, which sends all reads of its pipeline to the
-   * leaders. Its reply, "ERR a key ...", does not count as a failure.
+   * A read whose key is too long for the balancer's read cache, so that all reads of its pipeline
+   * bypass that cache. Its reply, "ERR a key ...", does not count as a failure.
    */
   private static final String UNCACHEABLE_GET = "GET " + "x".repeat(5_000);
 

@@ -101,7 +101,7 @@ final class DatabaseSizeClient {
   /** Sends a command through a random balancer. The reply is empty if the connection broke. */
   private void send(String command, Consumer<String> onReply) {
     idle = false;
-    // A long-lived connection is never half-closed by its client. False disables stale reads.
+    // "Long-lived" keeps the connection open after sending. False disables stale reads.
     SimulatedRedisPort.Connection connection =
         ports.get(random.nextInt(ports.size())).connectLongLived(false);
     connection.send(

@@ -249,7 +249,8 @@ final class FieldExpiryClients {
             .setKey(RedisKeys.of(0, ByteString.copyFromUtf8(key)))
             .setMaxValueBytes(FieldExpiry.ROOT_LIMIT_BYTES);
     // A hash's value is its B+tree root, which starts with a FieldExpiry header if fields have
-    // TTLs. Only a Get with knowsTypes returns such a value. queryOwn runs a node-internal query.
+    // TTLs. knowsTypes declares that the reader accepts values other than strings. queryOwn runs
+    // the query with a node's privileges rather than a client's.
     Query query = Query.newBuilder().setGet(get).setKnowsTypes(true).build();
     QueryResult found =
         Protobufs.parse(QueryResult.parser(), leader.queryOwn(query.toByteArray(), 0));

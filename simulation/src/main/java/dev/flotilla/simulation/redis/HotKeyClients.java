@@ -79,8 +79,8 @@ final class HotKeyClients {
    * client with a short timeout could never make progress.
    */
   private void disconnectDuringJob(SimulatedRedisPort port, String prefix) {
-    // A long-lived connection is never half-closed by its client. Here and below, false disables
-    // stale reads.
+    // The client of a long-lived connection keeps its sending side open after its commands. Here
+    // and below, false disables stale reads.
     SimulatedRedisPort.Connection connection = port.connectLongLived(false);
     inFlight++;
     connection.sendForLastReply(List.of(LargeJobClients.setAll(prefix)), _ -> {});

@@ -107,8 +107,8 @@ final class SimulatedRedisPort {
     this.loops = new SimulatedLoops(world, process, random.split());
     Router router = process.router();
     TaskLoop loop = new TaskLoop(process, process.environment());
-    // With DirectFeeds, each watch polls the groups' changes separately. The router sends each
-    // request to its group's leader.
+    // The engine watches keys to learn of other balancers' writes. With DirectFeeds, each watch
+    // polls the groups for changes itself, through the router.
     KeyWatches watches =
         new KeyWatches(
             router,
@@ -124,7 +124,8 @@ final class SimulatedRedisPort {
             new SingleThreadWorkers(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch,
             () -> RedisRelease.V7_4);
-    // The read cache, which is validated by roll calls (ReadIndex-style quorum checks).
+    // The balancer's read cache. It is named after its roll calls, the ReadIndex-style quorum
+    // checks that confirm a group's leader and return the keys that have changed.
     RollCalls cache = process.openCache();
     this.engine =
         new RedisEngine(

@@ -33,8 +33,8 @@ final class BatchingSender {
   }
 
   CompletableFuture<KvAnswer> send(Router router, KvRequest request, CallOptions options) {
-    // A write with an identity (the caller's own sequence number for deduplication) cannot be
-    // batched.
+    // A write with an identity (a sequence number for deduplication that the simulated client has
+    // assigned itself) cannot be batched.
     if (options.identity() != null || !request.isWrite()) {
       return router.execute(request, options);
     }

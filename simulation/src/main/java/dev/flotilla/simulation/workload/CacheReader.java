@@ -27,7 +27,10 @@ final class CacheReader extends SequentialClient {
   private static final int MAX_KEYS = 3;
   private static final long MAX_STALENESS_NANOS = 100_000_000;
 
-  /** A round-trip time of at least this length is added to the staleness bound. */
+  /**
+   * The round-trip time between balancer and nodes from which the cache adds that time to its
+   * staleness bound.
+   */
   private static final long LONG_ROUND_TRIP_NANOS = 25_000_000;
 
   private final KeyHistory history;
@@ -101,8 +104,8 @@ final class CacheReader extends SequentialClient {
             - MAX_STALENESS_NANOS
             - (roundTripNanos < LONG_ROUND_TRIP_NANOS ? 0 : roundTripNanos);
     CheckedLookup lookup = new CheckedLookup(world, process, keys, _ -> {});
-    // The argument is the earliest acceptable time of the cache's last validation. It is so early
-    // that only the cache's own staleness bound applies.
+    // The cache serves the read only if a quorum has confirmed its contents since the given time.
+    // That time is so early that only the cache's own staleness bound applies.
     if (!process.openCache().readStale(lookup, oldest - 10 * MAX_STALENESS_NANOS)) {
       return false;
     }

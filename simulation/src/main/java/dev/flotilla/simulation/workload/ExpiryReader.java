@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class ExpiryReader extends SequentialClient {
   /**
    * Forces a read from the leader. With a timeout below 500 ms, the balancer's router (its client
-   * for the groups) skips the cache, whose freshness check may stall.
+   * for the groups) skips the cache, because a cached read must wait for a quorum to confirm the
+   * leader, which may stall.
    */
   private static final CallOptions UNCACHED = new CallOptions(400_000_000, null);
 

@@ -89,8 +89,8 @@ final class KeyWatchClient implements KeyWatch.Listener {
     world.afterMillis(
         POLL_MILLIS,
         () -> {
-          // A process that a simulated fault has paused would close this watch only after the next
-          // one has started.
+          // Stay connected if a simulated fault has paused the balancer. Closing the watch would be
+          // delayed, so it could still deliver events after the next watch has started.
           boolean mayDisconnect = !staysConnected && !process.mayHaveDelayedTasks();
           if (process.hasEnded() || (mayDisconnect && random.nextInt(RESUME_EVERY_POLLS) == 0)) {
             close.run();

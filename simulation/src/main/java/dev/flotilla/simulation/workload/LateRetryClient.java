@@ -35,8 +35,8 @@ final class LateRetryClient extends SequentialClient {
     }
     KvRequest add = KeyWrites.add(Operations.bytes("retried-" + key), 1, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
-    // The zeros are the default timeout, the id's upper half, and the watermark of received
-    // responses, which never advances.
+    // The zeros are the default timeout, the id's upper half, and the sequence number below which
+    // this client promises not to retry.
     var _ =
         balancer
             .router()

@@ -59,7 +59,8 @@ final class LateStepClient extends SequentialClient {
     long ballot = checker.highestAbortedBallot(slot);
     if (ballot > 0) {
       // KEEP_NOTHING marks a read-only transaction, and the Part holds its operations in the
-      // primary slot's group. Naming a lock makes the Commit subject to the fence.
+      // primary slot's group. The group compares the ballot with the fence only if the Commit lists
+      // a lock, so add a dummy one.
       Commit.Builder commit =
           Commit.newBuilder()
               .setAttempt(Attempt.newBuilder().setBallot(ballot).setAnchorSlot(slot))

@@ -68,7 +68,8 @@ final class MvccClient extends SequentialClient {
       return;
     }
     seq++;
-    // The client id and sequence number deduplicate retries. All lower numbers are acknowledged.
+    // The group stores responses by client id and sequence number to deduplicate retries.
+    // ackedBelow lets it discard those of all earlier commands.
     Command command =
         generator.command(watermark.revision).toBuilder()
             .setClientIdLow(id)

@@ -13,7 +13,7 @@ import java.util.function.Consumer;
 final class ReadFreshnessCheck {
   /**
    * The newest revision and term known when an operation began. The term is not checked, and only
-   * lets the caller count the reads that follow a change of leader.
+   * lets the simulated client count the reads that follow a change of leader.
    */
   record Watermark(long revision, long term) {}
 

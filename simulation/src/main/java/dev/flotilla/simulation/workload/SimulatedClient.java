@@ -42,8 +42,8 @@ final class SimulatedClient extends SequentialClient {
   private static final int REUSE_SEQ_EVERY = 20;
 
   /**
-   * After this many further commands, the client acknowledges a sequence number with an unknown
-   * outcome. Until then, a delayed copy of that command can still take effect.
+   * The number of further commands after which {@link #ackedBelow} may pass a command with an
+   * unknown outcome. Until then, a delayed copy of that command can still take effect.
    */
   private static final int MAX_UNACKNOWLEDGED = 5;
 

@@ -111,7 +111,8 @@ final class TxnCaller {
       Balancer to = world.balancers().get(balancer++ % world.balancers().size());
       int millis = TIMEOUT_MILLIS.get(random.nextInt(TIMEOUT_MILLIS.size()));
       CallOptions options = new CallOptions(millis * 1_000_000L, identity);
-      // Run callbacks as separate events, because a future would swallow a violation.
+      // Run callbacks as separate events, because a future would swallow the exception that reports
+      // a violated invariant.
       to.<KvAnswer>call(
           reply -> to.router().execute(request, options).thenAccept(reply),
           millis + GRACE_MILLIS,
@@ -151,8 +152,8 @@ final class TxnCaller {
     }
 
     /**
-     * Returns what all responses to the request must share. An outcome-only transaction stores no
-     * results, so a retry gets none.
+     * Returns what all responses to the request must share. For an outcome-only transaction, the
+     * group remembers just whether it committed, so a retry gets no results.
      */
     private Object comparableContent(KvAnswer response) {
       return switch (response) {

@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  * The simulated stream from a router (the component that sends a request to its group's leader) to
  * a node, with the same contract as the gRPC stream. Every request gets exactly one reply by its
  * deadline, and the link itself reports a command as NOT_APPLIED only if it certainly did not
- * arrive. Roll calls (the balancer's ReadIndex-style quorum checks for cached reads) are
- * additionally logged and checked.
+ * arrive. Roll calls (the balancer's ReadIndex-style quorum checks for cached reads) are also
+ * recorded, so that the simulator can check that a quorum has confirmed each cached read.
  */
 final class BalancerLink implements NodeChannel {
 
@@ -149,8 +149,8 @@ final class BalancerLink implements NodeChannel {
     RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);
     Request request = batch.getRequests(0);
     ReplyChannel channel = new ReplyChannel(host, connectionId, request);
-    // The sender may be a node's router. A node calls the metadata group with a client's
-    // privileges, and the other groups with privileged internal requests (submitOwn).
+    // Nodes have routers too, such as for migrating slots. A node calls the metadata group with a
+    // client's privileges, and the other groups with privileged internal requests (submitOwn).
     if (Topology.isNode(senderId) && request.getGroup() != Topology.METADATA_GROUP) {
       host.runtime().submitOwn(channel, batch);
     } else {

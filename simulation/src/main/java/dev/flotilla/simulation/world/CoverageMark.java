@@ -273,8 +273,9 @@ public enum CoverageMark {
   CUT_WITH_LOCKS,
   COMMIT_REFUSED_AFTER_RESTORE,
 
-  // Redis. A claim is a key reservation, a copy is an entry of a client-side cache, and a part is a
-  // page of a collection's B+tree.
+  // Redis. Commands commit in optimistic batches. A claim reserves a key for one batch, so that
+  // younger batches must wait. A copy is an entry of a client-side cache, and a part is a page of a
+  // collection's B+tree.
   REDIS_CONFLICT,
   REDIS_YIELDED_TO_CLAIM,
   /** A group rejected a batch of Redis commands, which was retried in smaller batches. */
@@ -357,7 +358,10 @@ public enum CoverageMark {
   EXPIRED_KEY_CACHED_AS_ABSENT,
   MOVED_KEY_CACHED,
   CACHE_EMPTIED_BY_RESTORE,
-  /** A write ran speculatively on an unconfirmed cached record. */
+  /**
+   * A Redis write was computed from a possibly stale cached record, which its commit had to
+   * validate.
+   */
   GUESS_TAKEN,
   STALE_READ_ANSWERED,
   /** A connection that allows stale reads got an outdated value. */

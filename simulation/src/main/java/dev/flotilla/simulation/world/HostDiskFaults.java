@@ -83,8 +83,9 @@ public final class HostDiskFaults implements SimulatedDisk.Faults {
       case WRITE, TRUNCATE, RENAME, DELETE, SYNC_DIRECTORY, CREATE -> maybeCutPower();
       case SYNC -> {
         maybeCutPower();
-        // The simulator holds back some roll calls (the balancers' quorum checks for cached reads).
-        // Deliver them here, so that they arrive while the node waits for the disk.
+        // A real node answers roll calls (the balancers' quorum checks for cached reads) on other
+        // threads while it waits for the disk. To imitate that, the simulator delays some and
+        // delivers them here.
         host.delayedRollCalls.release();
         if (syncNanos > 0 && host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
           host.clock().addDiskDelay(syncNanos);

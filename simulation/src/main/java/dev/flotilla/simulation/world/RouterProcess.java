@@ -58,7 +58,8 @@ public final class RouterProcess implements Executor {
 
     @Override
     public void onSpeculativeRead() {
-      // A guess is a speculative read: a write ran on a cached record that may be stale.
+      // A "guess" is a write's use of a cached record that may be stale. The write's commit
+      // validates the record.
       world.coverage().hit(CoverageMark.GUESS_TAKEN);
     }
 
@@ -71,8 +72,8 @@ public final class RouterProcess implements Executor {
   /**
    * Reports an inflated round-trip time to a cache, so that the cache keeps several roll calls in
    * flight, as it does for nodes in another data center. The reported time is the shortest that
-   * counts as remote, because the cache adds long round trips to the age that it allows for stale
-   * reads.
+   * counts as remote, because a long one would also raise the maximum age of the records that the
+   * cache returns to clients that accept stale reads.
    */
   private record InflatedLatency(NodeConnections delegate) implements NodeConnections {
     @Override

@@ -54,7 +54,10 @@ final class SimulatedTransport implements Transport {
     sendBatch(toNode, batch, route(toNode, StreamKind.RAFT, batch));
   }
 
-  /** Sends a pulse: heartbeats that use a separate connection to a distant peer. */
+  /**
+   * Sends a pulse: heartbeats for a peer in another data centre, which use a separate connection so
+   * that log entries cannot delay them.
+   */
   @Override
   public void sendPulse(int toNode, MessageBatch batch) {
     sendBatch(
@@ -77,8 +80,9 @@ final class SimulatedTransport implements Transport {
           world.observer().onReceive(world.host(toNode), arrived);
           target.onMessages(host.id(), arrived);
         });
-    // The simulator holds back some roll calls (the balancers' quorum checks for cached reads).
-    // Deliver them here, so that they arrive in the middle of the node's work.
+    // Balancers validate their read caches with requests called roll calls, which a real node
+    // answers concurrently with its event loop. To imitate that, the simulator delays some of them
+    // until a point such as this one, in the middle of the loop's work.
     host.delayedRollCalls.release();
   }
 
@@ -88,7 +92,7 @@ final class SimulatedTransport implements Transport {
   }
 
   /**
-   * Sends a message after the simulated time that the sender has just spent on disk operations.
+   * Sends a message after the simulated time that this node has just spent on disk operations.
    *
    * @param route schedules the delivery on the simulated network
    */

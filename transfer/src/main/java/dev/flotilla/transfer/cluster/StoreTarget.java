@@ -119,7 +119,7 @@ public final class StoreTarget implements KeyTarget {
             });
     if (expiryTimes.getCount() == 0) {
       report.countExpired();
-      // All fields have expired. The caller skips this key and continues.
+      // All fields have expired. The exception makes the import skip this key and continue.
       throw new AbandonedValueException();
     }
     if (expiryTimes.getMax() > 0) {

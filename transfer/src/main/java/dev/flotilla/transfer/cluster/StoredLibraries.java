@@ -15,8 +15,8 @@ import java.util.regex.Pattern;
 
 /**
  * Reads and writes the Redis function libraries that a cluster stores under one internal key.
- * {@link RemoteSteps} runs each operation atomically on a client-side view of that key. Failures
- * are thrown as {@link DumpException}.
+ * {@link RemoteSteps} runs each operation in this process, on a view that reads the key from the
+ * cluster, and commits its changes atomically. Failures are thrown as {@link DumpException}.
  */
 public final class StoredLibraries {
   public static final ByteString KEY = RedisKeys.ROOT.concat(RedisKeys.FUNCTIONS);

@@ -136,8 +136,8 @@ final class WritePipeline {
   }
 
   private void sendAsTransaction(List<Write> writes) {
-    // The first key's slot stores a transaction's results until that slot's next transaction.
-    // Putting the lowest slot first keeps the number of such slots small.
+    // To deduplicate retries, the first key's slot stores a transaction's results until that slot's
+    // next transaction. Putting the lowest slot first keeps the number of such slots small.
     Write lowest =
         Collections.min(writes, Comparator.comparingInt(write -> Slots.of(write.key.name())));
     Collections.swap(writes, 0, writes.indexOf(lowest));
@@ -159,7 +159,8 @@ final class WritePipeline {
         responseHandler.accept(write.key, write.await());
       }
     } catch (TransferException e) {
-      // Wait for the writes in flight, so that none can overwrite a later retry by the caller.
+      // Wait for the writes in flight, so that none can overwrite a key after the import has failed
+      // and been repeated.
       sent.forEach(Write::await);
       inFlight.forEach(later -> later.forEach(Write::await));
       throw e;

@@ -16,10 +16,11 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The change data capture phase of a migration from etcd: watches the source, and applies its
- * events to the target. Falls back to a full comparison if the events have been compacted. The
- * target's revision is kept ahead of the source's, so that clients that switch over never see it
- * decrease. Keys with a lease are not copied, because their owners recreate them.
+ * The change data capture phase of a migration from etcd: watches the source (etcd), and applies
+ * its events to the target (Flotilla). Falls back to a full comparison if the events have been
+ * compacted. The target's revision is kept ahead of the source's, so that clients that switch over
+ * never see it decrease. Keys with a lease are not copied, because the clients that hold the leases
+ * recreate them.
  */
 public final class EtcdFollower {
   private static final int MAX_IDLE_POLLS = 10;

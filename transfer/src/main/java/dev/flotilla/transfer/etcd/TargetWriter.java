@@ -19,8 +19,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Batches the writes of a migration from etcd into transactions on the destination, and tracks
- * which of the destination's revisions they created.
+ * Batches the writes of a migration from etcd into transactions on the destination (the target),
+ * and tracks which of its revisions they created, to tell them from other clients' writes.
  */
 final class TargetWriter {
   /**

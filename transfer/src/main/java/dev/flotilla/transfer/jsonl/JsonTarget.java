@@ -18,8 +18,8 @@ import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes exported keys as JSON Lines. Output cannot be retracted, so the supplier of the keys must
- * not abort reading a value once its first line has been written.
+ * Writes exported keys as JSON Lines. Output cannot be retracted, so once a key's first line has
+ * been written, its {@link SourceKey} must deliver the rest of the value.
  */
 public final class JsonTarget implements KeyTarget {
   private static final int BUFFER_BYTES = 64 << 10;

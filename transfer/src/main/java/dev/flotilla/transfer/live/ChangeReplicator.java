@@ -14,11 +14,14 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Replicates the changes of one shard (the keys of one Redis master) during a live Redis migration,
- * and tracks whether the shard is <em>verified</em>: all its keys have been compared, and no change
- * can have been missed since. At cutover, after the application's writers have stopped, a verified
- * shard needs only its changed keys compared. Keys that exist only in the target are called extras,
- * and pruning deletes them.
+ * Replicates the changes of one shard (the keys of one Redis master) from the source server to the
+ * target server of a live Redis migration, and tracks whether the shard is <em>verified</em>: all
+ * its keys have been compared, and no change can have been missed since. At cutover, after the
+ * application's writers have stopped, a verified shard needs only its changed keys compared.
+ *
+ * <p>A feed reports the source's changed keys, which are dirty until they are copied again. The
+ * findings are the differences that a comparison has found. Keys that exist only in the target are
+ * called extras, and pruning deletes them.
  */
 final class ChangeReplicator implements AutoCloseable {
   private static final int MAX_FAILED_VERIFICATIONS = 3;
@@ -51,14 +54,15 @@ final class ChangeReplicator implements AutoCloseable {
   private List<Integer> sourceDatabases = List.of();
 
   /**
-   * The keys that differed after a change in the target. Each is blamed on another writer, unless
-   * the source's next batch of changes includes it.
+   * The keys that differed from the source after the target reported a write to them. Each counts
+   * as written by another client, unless the source's next batch of changes explains the
+   * difference.
    */
   private final Set<DatabaseKey> suspectedTargetWrites = new LinkedHashSet<>();
 
   /**
-   * The number of keys that legitimately exist only in the target, once a comparison with no
-   * earlier missed changes has counted them.
+   * The number of extras that a comparison counted while no change had ever been missed. More
+   * extras than this suggest missed deletions.
    */
   private OptionalLong expectedTargetOnlyCount = OptionalLong.empty();
 
@@ -148,9 +152,9 @@ final class ChangeReplicator implements AutoCloseable {
 
   /**
    * Stops CLIENT TRACKING on the target, which detects other clients' writes, and drops the cached
-   * element hashes of the target's lists, which such writes would invalidate. An unverified shard
-   * may be written with Flotilla's native protocol, which tracking would attribute to another
-   * client.
+   * element hashes of the target's lists, which such writes would invalidate. While the shard is
+   * unverified, the migration may write over Flotilla's native protocol instead of the tracked
+   * connection, and tracking would mistake those writes for another client's.
    */
   private void stopTracking() {
     targetChanges.close();
@@ -160,7 +164,8 @@ final class ChangeReplicator implements AutoCloseable {
   boolean isVerified() {
     return state == State.VERIFIED
         && unverifiableReason().isEmpty()
-        // Omissions beyond a limit are only counted, so they could not be rechecked.
+        // Every omitted key must be rechecked at cutover, but the findings store only a limited
+        // number of names.
         && findings.omittedKeys() == findings.omissions.size();
   }
 
@@ -196,8 +201,7 @@ final class ChangeReplicator implements AutoCloseable {
     changes += batch.keys.size();
     if (batch.lossReason != null) {
       onChangesLost(batch.lossReason);
-      // A pending key that a restarted source lacks was lost, not deleted, so its copy must be
-      // kept.
+      // A dirty key that a restarted source lacks was lost, not deleted, so its copy must be kept.
       if (!copy.hasSameDataset(copy.state())) {
         dirtyKeys.clear();
       }
@@ -250,7 +254,10 @@ final class ChangeReplicator implements AutoCloseable {
     return !hasEverLostChanges && !hasSkippedChanges && unverifiableReason().isEmpty();
   }
 
-  /** Discards the pending changes before a full comparison. Deletions may be among them. */
+  /**
+   * Discards the changes that the feed has collected, before a full comparison. Deletions may be
+   * among them.
+   */
   void skipChanges() throws InterruptedException {
     hasSkippedChanges = true;
     feed.ignoreStatistics();

@@ -27,6 +27,8 @@ final class ChangeSubscription implements AutoCloseable {
   /**
    * Starts the reader thread.
    *
+   * @param maxBytes the memory limit of a batch, beyond which it drops keys and is flagged as
+   *     incomplete
    * @param parser adds the changes in a message to a batch
    */
   ChangeSubscription(

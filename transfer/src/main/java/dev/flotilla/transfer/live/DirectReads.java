@@ -24,10 +24,10 @@ import java.util.stream.Gatherers;
 
 /**
  * A fast path for live Redis migrations that reads Flotilla's strings and small collections with
- * the native protocol. Over the Redis protocol, each key would cost up to four commands, and each
- * pipeline a transaction across all groups. The caller reads the keys that this class skips over
- * the Redis protocol. A {@link RespKey} is the reader of one key over that protocol, which this
- * class preloads with the key's value.
+ * Flotilla's own client protocol. Over the Redis protocol, each key would cost up to four commands,
+ * and each pipeline a transaction across all groups. A {@link RespKey} reads one key over the Redis
+ * protocol, unless this class has preloaded it with the value. Streams, larger collections and keys
+ * whose read fails are not preloaded.
  */
 public final class DirectReads {
   private static final int KEYS_PER_READ = 500;

@@ -18,8 +18,8 @@ import java.util.function.Function;
 /**
  * A fast path that writes most keys of a live Redis import with Flotilla's own client protocol, as
  * a file import does. Over the Redis protocol, each pipeline would be a two-phase commit across all
- * groups. The caller writes any remaining keys over the Redis protocol, which also reports why a
- * key fails.
+ * groups. {@link ShardCopy} writes any remaining keys over the Redis protocol, which also reports
+ * why a key fails.
  */
 public final class DirectWrites {
 
@@ -34,7 +34,7 @@ public final class DirectWrites {
 
   /**
    * Writes the keys, and returns those that are not known to have been written. A key without a
-   * type is absent from the source or unreadable, and is always returned.
+   * type is absent from the Redis server or unreadable, and is always returned.
    */
   List<RespKey> write(int database, List<RespKey> keys, int maxValueBytes)
       throws InterruptedException {
@@ -70,9 +70,10 @@ public final class DirectWrites {
       Copier.copy(source, target, CopyProgress.silent());
     } catch (OutageException | RefusalException e) {
       try {
-        target.flush(); // A write in flight must finish before the caller retries the batch.
+        target.flush(); // A write in flight must finish before the batch is retried.
       } catch (TransferException flushFailure) {
-        // Rethrow the source's failure, because its connection must not be read any further.
+        // Rethrow the failure of the read from Redis, because that connection must not be read any
+        // further.
         e.addSuppressed(flushFailure);
       }
       throw e;

@@ -27,7 +27,8 @@ final class DirtyKeys {
 
   /**
    * The number of attempts per change. A large key first gets a delta (only the differing
-   * elements), then a delta that includes a stream's old entries, and then a full copy.
+   * elements), which for a stream may compare only the entries after the copy's last one. The
+   * second attempt is a delta that compares everything, and the third is a full copy.
    */
   private static final int MAX_ATTEMPTS = 3;
 

@@ -8,8 +8,8 @@ import java.util.function.BiConsumer;
 
 /**
  * The counts and differences found while copying or comparing one shard (the keys of one Redis
- * master) in a live Redis migration. Repaired keys differed and were copied again; deleted keys
- * existed only in the target.
+ * master) in a live migration from a source server to a target server. Repaired keys differed and
+ * were copied again; deleted keys existed only in the target.
  */
 final class Findings {
   /**
@@ -56,8 +56,9 @@ final class Findings {
   }
 
   /**
-   * Records a key that only the target has. Keys that were copied earlier have a higher limit,
-   * because they indicate missed deletions and must not be displaced by unrelated keys.
+   * Records a key that only the target has. If the migration itself copied the key ({@code
+   * wasCopied}), a deletion in the source was missed. Such keys are stored up to twice {@link
+   * #MAX_TRACKED_KEYS}, so that unrelated keys cannot crowd them out.
    */
   void addTargetOnlyKey(DatabaseKey key, boolean wasCopied) {
     if (targetOnlyKeys.size() < (wasCopied ? 2 : 1) * MAX_TRACKED_KEYS) {

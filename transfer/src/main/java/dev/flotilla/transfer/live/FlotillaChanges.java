@@ -195,7 +195,8 @@ public final class FlotillaChanges implements ChangeFeed {
         ByteString key =
             ByteString.copyFrom(stored.substring(RedisKeys.prefix(database).size()).toByteArray());
         if (scope.includes(database, key)) {
-          // The last argument would promise that a stream's existing entries are unchanged.
+          // The argument false says that, if the key is a Redis stream, the change may have
+          // affected its existing entries rather than only appended or trimmed some.
           batch.add(new DatabaseKey(database, key), change.getExpired(), false);
         }
       }

@@ -41,7 +41,8 @@ final class IncrementalCutover {
   }
 
   /**
-   * Runs the cutover. The changes made before the writers stopped must already have been collected.
+   * Runs the cutover. The shards must already have received the notifications of all changes made
+   * before the writers stopped.
    *
    * @return the outcome, or empty if a comparison of all keys is needed
    */
@@ -103,7 +104,8 @@ final class IncrementalCutover {
   private boolean repairAll() throws InterruptedException {
     for (int round = 0; round < MAX_REPAIR_ROUNDS && !isStillWritten && isVerified(); round++) {
       for (ChangeReplicator shard : shards) {
-        // Include the large keys whose copying is normally postponed.
+        // Include the large keys, which otherwise wait between copies because copying them is
+        // expensive.
         shard.repairDirtyKeys(true);
       }
       if (shards.stream().allMatch(shard -> shard.dirtyKeys.isEmpty())) {

@@ -57,8 +57,8 @@ final class KeyspacePass {
           copy.source.server,
           database,
           keys -> {
-            // write() returns why keys could not be copied. With false, it may use Flotilla's
-            // native protocol instead of the Redis connection.
+            // write() returns why keys could not be copied. False lets it bypass the target's Redis
+            // port, and write through Flotilla's own protocol.
             recordBatch(database, keys, copy.write(database, keys, false), before);
             return observer.onBatch(keys.size(), 0);
           });
@@ -188,8 +188,8 @@ final class KeyspacePass {
     if (deletesTargetOnlyKeys
         && copy.hasSameDataset(inspectSource())
         && findings.sourceProblems.isEmpty()) {
-      // Count only long-lived keys (those not about to expire). A copy that expires slightly after
-      // its original must not count as a deletion, which would suggest an active writer.
+      // Do not count keys that are about to expire. A copy may expire slightly after its original,
+      // and counting it would wrongly suggest that a client is still deleting keys in the source.
       int longLived = copy.longLivedInTarget(database, keys).size();
       long deleted =
           copy

@@ -12,8 +12,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Copies Redis function libraries during a live migration. Libraries belong to a whole server
- * rather than to a database.
+ * Copies Redis function libraries from one running server (the source) to another (the target).
+ * Libraries belong to a whole server rather than to a database.
  */
 final class LibraryCopier {
   private final boolean replacesExisting;

@@ -41,8 +41,9 @@ public final class MigrationReport {
   }
 
   /**
-   * Warns, before the cutover, that a key cannot be copied, unless the key merely differs again
-   * after each copy. Each key is reported only once.
+   * Warns, before the cutover, that a key cannot be copied. There is no warning if the key was
+   * copied, but the next comparison always found it different again. Each key is reported only
+   * once.
    */
   void warnOnce(DatabaseKey key, String reason) {
     if (!reason.equals(Findings.KEEPS_DIFFERING)

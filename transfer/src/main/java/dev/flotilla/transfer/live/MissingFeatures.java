@@ -17,8 +17,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Detects the features that a Redis migration would lose and that comparing values does not reveal:
- * search indexes, and the expiry of hash fields.
+ * Detects the features that would be lost by copying keys from one Redis-compatible server (the
+ * source) to another (the target), and that comparing values does not reveal: search indexes, and
+ * the expiry of hash fields.
  */
 final class MissingFeatures {
 

@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Tracks the progress of a live migration's scan over all shards (one per Redis master), relative
- * to the source's number of keys. With {@code scansTarget}, the migration also scans the target
- * server for keys that the source lacks.
+ * Tracks the progress of a scan in a live migration, which copies keys from source Redis servers to
+ * a target server. A shard is the keys of one source master. With {@code scansTarget}, the
+ * migration also scans the target for keys that the sources lack.
  */
 final class PassProgress {
   /**
@@ -36,7 +36,7 @@ final class PassProgress {
     long keys = 0;
     Set<RedisEndpoint> counted = new HashSet<>();
     for (ChangeReplicator shard : shards) {
-      // A shard's "copy" transfers its keys, and retries through outages.
+      // shard.copy holds the connection to the shard's server, and retries calls through outages.
       RedisSource source = shard.copy.source;
       if (counted.add(source.server)) {
         keys += shard.copy.withRetries(source::countKeys);

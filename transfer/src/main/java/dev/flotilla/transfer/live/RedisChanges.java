@@ -16,8 +16,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@link ChangeFeed} for a live import from Redis. Subscribes to keyspace notifications, and
- * polls the command statistics to detect changes that send no notification.
+ * The {@link ChangeFeed} for a live import from a Redis server (the source). Subscribes to keyspace
+ * notifications, and polls the command statistics to detect changes that send no notification.
  */
 public final class RedisChanges implements ChangeFeed {
   private static final Pattern CHANNEL = Pattern.compile("__key(space|event)@(\\d{1,9})__:");
@@ -47,7 +47,10 @@ public final class RedisChanges implements ChangeFeed {
   private @Nullable ChangeSubscription subscription;
   private long maxBytes;
 
-  /** How often the source had switched to another master when the subscription began. */
+  /**
+   * How often {@code source} had followed a Redis failover to another master when the subscription
+   * began.
+   */
   private long failovers;
 
   private boolean readsStatistics = true;
@@ -139,9 +142,9 @@ public final class RedisChanges implements ChangeFeed {
 
   @Override
   public ChangeBatch take(boolean upToNow) throws InterruptedException {
-    // Catching up waits until all earlier notifications have arrived. The batch is taken last, so
-    // that a failure of the calls before it loses nothing. Its loss reason says why changes may
-    // have been missed.
+    // catchUp waits until all earlier notifications have arrived. The batch of changed keys is
+    // removed from the subscription last, so that it is not lost if an earlier call fails. A loss
+    // reason says why the batch may be incomplete.
     ChangeSubscription active = Objects.requireNonNull(subscription);
     String lossReason;
     if (failovers == source.failovers() && active.catchUp()) {

@@ -20,8 +20,9 @@ import java.util.stream.IntStream;
  */
 public final class RedisMigration implements AutoCloseable {
   /**
-   * The names of changed keys may use a tenth of the heap in the change feeds, and as much again
-   * while they await copying.
+   * The names of changed keys may use a tenth of the heap in the {@link ChangeFeed}s, which receive
+   * them from the source server, and as much again once they are taken from there and await
+   * copying.
    */
   private static final int HEAP_DIVISOR = 10;
 

@@ -49,7 +49,8 @@ final class ReplicationLoop {
   private void replicate() throws InterruptedException {
     long start = host.nanoTime();
     for (ChangeReplicator shard : shards) {
-      // Does not wait for the latest changes, and lets expensive large keys be postponed.
+      // With false, the first call takes only the change notifications that have already arrived,
+      // and the second may postpone large keys, which are expensive to copy.
       shard.collectChanges(false);
       shard.repairDirtyKeys(false);
     }

@@ -99,8 +99,8 @@ public final class ShardCopy implements AutoCloseable {
   private boolean hasSeenKeyOutsidePrefix;
 
   /**
-   * The source's state at the last {@link #beginScan}, which identifies the server process that
-   * reported the keys being copied.
+   * The source's state at the last {@link #beginScan}, with which a restart or failover during the
+   * scan is detected.
    */
   private SourceState atScanStart;
 
@@ -128,7 +128,8 @@ public final class ShardCopy implements AutoCloseable {
 
   /**
    * Sets the fast path that writes to Flotilla with the native protocol, or null for none. The path
-   * is unused while CLIENT TRACKING watches the target for other clients' writes.
+   * is unused while the migration watches the target for other clients' writes with CLIENT
+   * TRACKING, which would report native writes as foreign.
    */
   public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
     directWrites = writes;
@@ -180,8 +181,9 @@ public final class ShardCopy implements AutoCloseable {
 
   private SourceState readState() {
     SourceState now = source.state();
-    // Require an observed failover: a master restarted from an old snapshot also reports the old
-    // replication id, but keeps its address.
+    // A promoted replica reports its old master's replication id, but so does a master that
+    // restarted from an old snapshot. Therefore also require that a failover to another address was
+    // observed.
     if (now.isSameInstanceAs(trustedState)
         || (failovers.count() > failoversAtTrustedState && now.wasPromotedFrom(trustedState))) {
       trustedState = now;
@@ -229,11 +231,10 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   /**
-   * Copies the keys, except for those that the caller handles separately.
+   * Copies the keys, except for those that match {@code skip}.
    *
    * @param isTracked whether the writes must use the Redis connection, so that client tracking
    *     (with NOLOOP) ignores them
-   * @param skip selects the keys to skip
    */
   Map<ByteString, String> write(
       int database, List<ByteString> keys, boolean isTracked, Predicate<RespKey> skip)

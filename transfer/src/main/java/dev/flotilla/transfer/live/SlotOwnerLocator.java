@@ -78,8 +78,8 @@ final class SlotOwnerLocator implements MasterLocator {
       throw new OutageException(node + " reaches only a minority of the masters", null);
     }
     for (RedisClusterNode owner : owners) {
-      // A master with different slots results from resharding, which a running copy of the Redis
-      // data does not follow.
+      // A master with different slots results from resharding. Only failovers are followed, so such
+      // a master is ignored.
       if (owner.slots().equals(master.slots())
           && owner.epoch() > master.epoch()
           && !owner.id().equals(master.id())

@@ -12,8 +12,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * The INFO reply of a live migration's source at one moment. Any field may be missing, because the
- * source may be a Redis-compatible server or a proxy.
+ * One INFO reply of the source, the server from which a live Redis migration copies keys. Any field
+ * may be missing, because the source may be a Redis-compatible server or a proxy.
  *
  * @param connection the sequence number of the connection that returned the reply
  */

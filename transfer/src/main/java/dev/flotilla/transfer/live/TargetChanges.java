@@ -14,8 +14,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Reports the keys that other clients change in the target of a live Redis migration after they
  * were compared. Uses client tracking, which needs no server configuration and omits the
- * migration's own writes. Invalidation messages carry no database number, so all keys are reported
- * in database 0.
+ * migration's own writes. Tracking is enabled on the main connection, which makes those writes, and
+ * its messages are redirected to a second connection. Invalidation messages carry no database
+ * number, so all keys are reported in database 0.
  */
 final class TargetChanges implements AutoCloseable {
   /**
@@ -43,9 +44,9 @@ final class TargetChanges implements AutoCloseable {
   private long evictedKeys;
 
   /**
-   * A Flotilla balancer derives its invalidations from an internal watch, and may lose some when
-   * that watch restarts. This field is the watch's start count when tracking began, or null for
-   * Redis and for a balancer of release 0.5.
+   * A Flotilla balancer derives its invalidations from a watch on the cluster's key changes, and
+   * may lose some when that watch restarts. This field is the watch's start count when tracking
+   * began, or null for Redis and for a balancer of release 0.5.
    */
   private volatile @Nullable String watchStarts;
 
@@ -93,13 +94,15 @@ final class TargetChanges implements AutoCloseable {
 
   private void parse(List<? extends Reply> message, ChangeBatch batch) {
     if (message.getLast() instanceof Reply.Array names && !names.items().isEmpty()) {
-      // The two false flags assume the worst: neither an expiry, nor a mere append to a stream.
+      // An invalidation does not say how the key changed, so the flags report neither an expiry nor
+      // a mere append to a stream.
       RedisReplies.strings(names).stream()
           .filter(scope::includesName)
           .forEach(name -> batch.add(new DatabaseKey(0, name), false, false));
     } else if (watchStarts == null) {
       // An invalidation without keys means a flush. Flotilla also sends one when its watch merely
-      // lags, so its statistics are used instead where available.
+      // lags, so if it reports its watch's start count, missedInvalidations() checks that count
+      // instead.
       batch.lossReason = target.isFlotilla() ? MISSED_INVALIDATIONS : "The target was flushed";
     }
   }
@@ -108,8 +111,8 @@ final class TargetChanges implements AutoCloseable {
    * Returns the changes since the previous call. After a batch that reports missed changes (a loss
    * reason), all batches are empty until the next subscription.
    *
-   * @param upToNow whether to throw a retryable {@link OutageException} if invalidations lag, so
-   *     that the caller waits for them
+   * @param upToNow whether to throw a retryable {@link OutageException} if a Flotilla target
+   *     reports that its invalidations lag behind its writes
    */
   ChangeBatch take(boolean upToNow) throws InterruptedException {
     ChangeSubscription active = subscription;

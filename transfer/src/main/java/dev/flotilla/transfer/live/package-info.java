@@ -16,19 +16,20 @@
  * </ol>
  *
  * <p>The second pass is repeated after anything that could break that invariant: a lost
- * subscription, too many changes, or a command such as FLUSHDB that shows only in the server's
- * statistics. If a server cannot be shown to report every change, all keys are compared at cutover,
- * up to three times, until the source has been idle throughout a comparison. A comparison is valid
- * only if {@link dev.flotilla.transfer.live.RedisSource} finds no sign that the scan was incomplete
- * or stale.
+ * subscription, more changed keys than fit in memory, or a command such as FLUSHDB that shows only
+ * in the server's statistics. If a server cannot be shown to report every change, all keys are
+ * compared at cutover, up to three times, until the source has been idle throughout a comparison. A
+ * comparison is valid only if {@link dev.flotilla.transfer.live.RedisSource} finds no sign that the
+ * scan was incomplete or stale.
  *
  * <ul>
  *   <li>A broken connection, or a source that is loading, is retried for five minutes.
  *   <li>With {@code --prefix}, or a database number in the URL, clients may keep writing other
  *       keys, search indexes only cause a warning, and no functions are copied.
- *   <li>A source that is a replica must be connected to its master; the comparison waits up to a
- *       minute for the master's next message. Keys that a source lacks after a restart are kept in
- *       the target, even with {@code --prune}.
+ *   <li>A source that is a replica must be connected to its master; to confirm that, the comparison
+ *       waits up to a minute for the master's next message. Keys that a source lacks after a
+ *       restart are kept in the target, even with {@code --prune}, which otherwise deletes the keys
+ *       that only the target has.
  *   <li>{@link dev.flotilla.transfer.live.FailoverMonitor} follows the master that Sentinels or a
  *       Redis Cluster report. A failover counts as a lost subscription, and a promoted replica as
  *       the same source. Any other change of server counts as a restart.

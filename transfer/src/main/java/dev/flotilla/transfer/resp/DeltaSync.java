@@ -11,10 +11,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Updates the target's copy of a large Redis collection during a live migration, by writing only
- * the elements that differ from the source. Keyspace notifications identify keys but not elements,
- * so both sides are still read in full, except for the old entries of a stream that has only grown
- * or been trimmed.
+ * Updates the copy of a large Redis collection during a live migration from a source server to a
+ * target server, by writing only the elements that differ. The migration learns of changes from
+ * keyspace notifications, which identify keys but not elements, so both sides are still read in
+ * full, except for the old entries of a stream that has only grown or been trimmed.
  */
 public final class DeltaSync {
   /** The state of the copy after the sync. */
@@ -153,8 +153,8 @@ public final class DeltaSync {
       return Result.FAILED;
     }
     // XDEL raises the highest deleted id, which XSETID cannot reset. A surplus entry above the
-    // source's highest deleted id was trimmed during the read, and is removed when that trim is
-    // replicated.
+    // source's highest deleted id was trimmed during the read, and is removed when the key is next
+    // synced.
     TreeStream.Id maxDeleted = original.stream().header().maxDeletedId();
     // The count of added entries is -1 if the source does not report it.
     boolean leavesEntries =

@@ -257,7 +257,8 @@ public final class RespKey {
 
   private void onError(Reply failure) {
     String text = text(failure);
-    // A key that is replaced while it is read counts as absent, until its change is copied.
+    // A key that is deleted or replaced while it is read counts as absent. That change makes the
+    // migration copy the key again.
     if ((isTypeAssumed || !text.startsWith("WRONGTYPE")) && !text.equals("ERR no such key")) {
       problem = "it cannot be read: " + text;
     }

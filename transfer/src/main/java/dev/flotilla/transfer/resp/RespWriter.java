@@ -20,8 +20,8 @@ import java.util.Set;
 
 /**
  * Writes keys to the target server of a live migration: translates their changes into Redis
- * commands, and sends them in pipelines of bounded size. Expiry times of keys are sent as TTLs if
- * the target does not reveal its time.
+ * commands, and sends them in pipelines of bounded size. Expiry times of keys are sent as TTLs
+ * instead of absolute times if the target's clock cannot be read.
  */
 public final class RespWriter {
   private static final int MAX_PIPELINE_BYTES = 1 << 20;

@@ -23,7 +23,10 @@ public interface CacheEvents {
   /** Records keys served as stale reads, without waiting for a roll call. */
   default void onStaleRead(int keys) {}
 
-  /** Records that a write used a cached record speculatively, to be validated by its commit. */
+  /**
+   * Records that a read-modify-write command read a cached record without a roll call. The
+   * command's commit checks that the record was current.
+   */
   default void onSpeculativeRead() {}
 
   /**

@@ -12,12 +12,14 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A single group's records in a balancer's read cache, and the position in the leader's
- * invalidation log ("journal" on the wire) up to which they are current. The position advances with
- * each roll call (the balancer's ReadIndex-style quorum check, which confirms the leader and
- * returns the invalidated keys). A fill number identifies a leader's response, and is stored with
- * the records that the response brought. An address is a record's location in the {@link
- * RecordCache}, which all groups share.
+ * A single group's records in a balancer's read cache. The group's leader keeps an invalidation log
+ * ("journal" on the wire) of the keys that have changed, and this class tracks the position in that
+ * log up to which the records are current.
+ *
+ * <p>The position advances with each roll call: a ReadIndex-style request that confirms the leader,
+ * and returns the newly changed keys and any requested records. Responses are numbered in ascending
+ * order, and each record stores the number of the response that brought it, its fill number. An
+ * address is a record's location in the {@link RecordCache}, which all groups share.
  */
 final class GroupCache {
   /**
@@ -114,8 +116,8 @@ final class GroupCache {
   }
 
   ReadJournal.Builder newRequest() {
-    // Without a cursor, send the dummy position 1: a message of only zeros is empty on the wire,
-    // and an empty roll call asks only for the term.
+    // Before the first response, send the dummy position 1. A message of only zeros is empty on the
+    // wire, and a node answers an empty request with only its term.
     return servedSlots.addTo(
         ReadJournal.newBuilder().setJournal(logId).setPosition(logId == 0 ? 1 : position),
         lastSentNanos);
@@ -176,8 +178,9 @@ final class GroupCache {
   }
 
   /**
-   * Invalidates a changed record. A speculative record (the result of this balancer's own commit)
-   * survives the invalidations caused by that commit and earlier ones.
+   * Invalidates a changed record. The balancer also caches what it has written itself, as
+   * speculative records. Such a record survives the invalidations caused by that write and earlier
+   * ones.
    *
    * @param changeRevision the revision of the change, or 0 if the key was removed
    */
@@ -218,8 +221,9 @@ final class GroupCache {
         state == RecordCache.State.SPECULATIVE
             && record.isPresent()
             && cache.changeRevision(address) > record.changeRevision();
-    // An already cached record keeps its fill number. Groups are confirmed at different instants,
-    // so an atomic read of several may use only records that were cached before it began to wait.
+    // An already cached record keeps its fill number, which shows since when it has been valid.
+    // Each group answers its roll call at a different instant, so an atomic read across groups may
+    // use only records that were cached before it began to wait for those answers.
     if (state != RecordCache.State.FILLED && !isOvertaken) {
       cache.put(hash, key, group, fillNumber, RecordCache.State.FILLED, record);
     }

@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  * Runs the rounds of one group's roll call (the balancer's ReadIndex-style quorum check, which
  * confirms the leader and returns the invalidated keys), and serves the waiting reads from the
  * cache. Within a data centre only one round runs at a time. Rounds that involve a distant node
- * (one at another site) are pipelined, or each read would wait for two. "Journal" is the wire name
- * of the leader's invalidation log, and a fill number identifies the response that brought a cached
- * record. A read that the cache cannot serve falls back to the ordinary path, a normal query to the
- * leader.
+ * (one at another site) are pipelined, because a read would otherwise wait for the round in flight
+ * and then for its own. "Journal" is the wire name of the leader's invalidation log, its list of
+ * recently changed keys. A fill number identifies the response that brought a cached record. A read
+ * that the cache cannot serve falls back to the ordinary path, a normal query to the leader.
  *
  * <p>A {@link Lookup} is one read, with parallel arrays for the hash, group and record of each key.
  * An address is a record's location in the cache.
@@ -246,10 +246,11 @@ final class GroupRollCaller {
       rollCalls.fallBack(lookup);
       return false;
     }
-    // A speculative record is the unconfirmed result of this balancer's own write. A read's later
-    // rounds fetch all its keys, because the hottest keys change in every round. The exception is
-    // an atomic read of several groups, which needs older records: those cached before it began to
-    // wait. Once confirmed, these were all current at that one instant.
+    // A speculative record is the unconfirmed result of this balancer's own write. A read that
+    // still lacks a record after one round joins the next, and then fetches all its keys, because
+    // the hottest keys change in every round. The exception is an atomic read of several groups,
+    // which needs older records: those cached before it began to wait. Once confirmed, these were
+    // all current at that one instant.
     return cache.state(address) == RecordCache.State.SPECULATIVE
         || (lookup.rounds > 1 && !lookup.needsOlderRecords);
   }
@@ -298,8 +299,9 @@ final class GroupRollCaller {
     long fillNumber = rollCalls.nextFillNumber();
     GroupCache.AdvanceResult result =
         groupCache.advance(round.cursor, reply, page, fillNumber, round.sentNanos);
-    // Pipelined responses may arrive out of order. An outdated one cannot be ordered relative to
-    // the cache. An overtaken one is behind the cache, so its records are not stored.
+    // Pipelined responses may arrive out of order. OUTDATED means that it is unknown whether the
+    // response is older than the cache's content. OVERTAKEN means that it is older, so its records
+    // are not stored.
     if (result == GroupCache.AdvanceResult.OUTDATED) {
       end(round);
       round.lookups.forEach(rollCalls::fallBack);

@@ -25,16 +25,16 @@ public abstract class Lookup {
   final CachedRecord[] records;
 
   /**
-   * Whether the records must have been cached before the read began to wait. Groups confirm their
-   * records at different times, but such records were all current when the wait began, which makes
-   * a read of several groups atomic.
+   * Whether the records must have been cached before the read began to wait for its roll calls. The
+   * groups answer those at different times, but such a record that is not invalidated was current
+   * when the wait began, which makes a read of several groups atomic.
    */
   boolean needsOlderRecords;
 
   /**
-   * The cache's fill number (its count of leader responses) when the read arrived. Each cached
-   * record has the number of the response that brought it, so records with a higher number were
-   * cached later.
+   * The cache's fill number (its count of the leaders' responses that have brought it records) when
+   * the read arrived. Each cached record has the number of the response that brought it, so records
+   * with a higher number were cached later.
    */
   long fillNumberAtArrival;
 

@@ -31,8 +31,8 @@ final class RecordCache {
     /** The record was fetched from the leader and has not been invalidated since. */
     FILLED,
     /**
-     * The record is the result of a local commit, and may serve only speculative reads, which a
-     * later commit validates.
+     * The record is what this process has itself written, and may be stale. Only a write may use
+     * it, whose commit then validates that the key is unchanged.
      */
     SPECULATIVE,
     /** The record is an empty marker for a value that is too large to cache. */

@@ -47,9 +47,9 @@ final class RollCallRound {
 
     /**
      * Returns whether this reply confirms the leader. The incarnation (a random id that changes
-     * when a replica loses its state) must match, because another incarnation does not remember the
-     * votes of the replica that the leader names. A replica whose incarnation the group has not
-     * recorded yet may have lost its votes too.
+     * when a replica loses its state) must be the one in the leader's list of voters, because a
+     * replica that lost its state may have forgotten a vote for a later leader. A replica whose
+     * incarnation the group has not recorded yet may have lost its votes too.
      */
     private boolean confirms(Voter voter, long leaderTerm) {
       return state == ReplyState.RECEIVED
@@ -71,8 +71,9 @@ final class RollCallRound {
   final List<VoterQuery> voterQueries = new ArrayList<>(2);
 
   /**
-   * The reads that wait for this round. After the leader's response, only those that have their
-   * records remain. Empty once they have fallen back to uncached reads from the leader.
+   * The reads that wait for this round. After the leader's response, only those whose records are
+   * cached or were returned remain. Empty once they have fallen back to uncached reads from the
+   * leader.
    */
   List<Lookup> lookups;
 

@@ -51,7 +51,10 @@ public final class RollCalls {
    */
   private static final int MAX_ROUNDS = 3;
 
-  /** The interval of the periodic check, which hedges slow rounds and detects stalled ones. */
+  /**
+   * The interval of the periodic check, which queries more voters for slow rounds, and detects
+   * stalled rounds.
+   */
   static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /**
@@ -102,8 +105,9 @@ public final class RollCalls {
   private @Nullable Layout ownersLayout;
 
   /**
-   * The number of leader responses so far. A record is "filled" if such a response brought it, and
-   * has that response's number.
+   * The number of leader responses so far. Such a response also brings the records that reads found
+   * missing from the cache. These records are called "filled", and are tagged with the response's
+   * number.
    */
   private long fillNumber;
 
@@ -289,7 +293,8 @@ public final class RollCalls {
       lookup.awaitedGroups += group.add(lookup) ? 1 : 0;
     }
     // Groups are confirmed at different instants, so an atomic read of several may use only records
-    // that were cached before it began to wait.
+    // that were cached before it began to wait. Once confirmed, those were all current at that one
+    // instant.
     lookup.needsOlderRecords = lookup.atomic && lookup.awaitedGroups > 1;
     lookup.fillNumberAtWait = fillNumber;
     lookup.rounds++;
@@ -346,8 +351,8 @@ public final class RollCalls {
   // ---- speculative reads ----
 
   /**
-   * Returns the key's probable record, or null. The caller must validate the revision in its
-   * commit.
+   * Returns the key's cached record, which may be stale, or null. A write that is computed from the
+   * record must be made conditional on its revision.
    */
   public @Nullable CachedRecord readSpeculatively(ByteString key) {
     Layout layout = layout();

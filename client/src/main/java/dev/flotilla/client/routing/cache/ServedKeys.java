@@ -15,8 +15,8 @@ final class ServedKeys {
   private static final int CAPACITY = 1 << 12;
 
   /**
-   * The number of hashes that triggers a report. A poll with hashes waits for the leader's state
-   * machine, so most polls carry none.
+   * The number of hashes that triggers a report. Most polls carry none, because a poll with hashes
+   * is slower: it must wait for the thread of the leader's state machine.
    */
   private static final int SEND_COUNT = CAPACITY / 4;
 

@@ -7,9 +7,10 @@ import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Samples the slots of the reads that a balancer's cache has served, so that the leader still
- * detects hot slots, and slot migrations still yield to client traffic. The samples are piggybacked
- * on the cache's polls of the leader's log of changed keys ({@link ReadJournal}).
+ * Samples the slots of the reads that a balancer's cache has served, which the group's leader would
+ * otherwise not see. The leader's request counts are used to detect hot slots, and to slow down
+ * slot migrations while clients are busy. The samples are piggybacked on the requests ({@link
+ * ReadJournal}) with which the cache polls the leader for changed keys.
  */
 final class ServedSlots {
   /** The sample size, large enough that a single sample cannot make a slot appear hot. */

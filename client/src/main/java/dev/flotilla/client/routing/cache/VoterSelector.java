@@ -38,7 +38,10 @@ final class VoterSelector {
     return RoundTrip.wanRtt(nodes.to(node).roundTripNanos());
   }
 
-  /** Returns the best voter that the round has not queried, or 0 if none is left. */
+  /**
+   * Returns the best voter that this round (one execution of the roll call) has not queried, or 0
+   * if none is left.
+   */
   int next(List<Voter> voters, RollCallRound round) {
     int best = 0;
     for (Voter voter : voters) {

@@ -7,9 +7,9 @@
  * <p>One <i>round</i> of a roll call serves all reads of one group that arrived before it began:
  *
  * <ol>
- *   <li>The balancer sends the leader a cursor into the leader's invalidation log ("journal" on the
- *       wire), and the keys that the cache lacks. Concurrently, it queries enough other voters for
- *       a majority.
+ *   <li>The balancer sends the leader a cursor into the leader's invalidation log (its list of
+ *       recently changed keys, "journal" on the wire), and the keys that the cache lacks.
+ *       Concurrently, it queries enough other voters for a majority.
  *   <li>The leader responds once it has applied all that it had committed. The cache drops the
  *       changed records, or all of the group's records if the cursor is unknown. The response also
  *       brings the missing records, as of the same log position. Only records that were fetched in
@@ -19,17 +19,18 @@
  *       then.
  * </ol>
  *
- * <p>Rounds that involve a node at another site are pipelined. A read then keeps the records of its
- * leader's response until the voters have responded too. A response whose cursor is no longer
- * current counts only within the same invalidation log, and fills the cache only if no other
- * response has advanced further.
+ * <p>Rounds that involve a node in another data centre overlap. A read then keeps the records of
+ * its leader's response until the voters have responded too. If another round has moved the
+ * balancer's cursor in the meantime, a response counts only if both cursors point into the same
+ * invalidation log, and fills the cache only if no other response has advanced further in that log.
  *
  * <p>Each group is confirmed at a different instant. A read of several groups therefore uses only
  * records that were cached before it began to wait, all of which were current at that moment.
  *
  * <p>Unusual cases fall back to an ordinary read at the leader: a locked key, a large value, a
  * migrating slot, a rejection or a timeout. So does a record that has expired by the leader's
- * clock. It cannot be treated as absent, because no majority has seen that time.
+ * clock. It cannot be treated as absent, because no majority has seen that time, so a new leader's
+ * clock could be behind it.
  *
  * <p>A cached record, or the result of this balancer's own commit, may also serve a write as a
  * <i>speculative read</i>, which the write's commit validates. A speculative record never serves a
@@ -38,11 +39,12 @@
  * <p>Each event loop has a separate {@link dev.flotilla.client.routing.cache.RollCalls}, so nothing
  * here takes a lock.
  *
- * <p>A transaction's lock on a key counts as a change, because the transaction commits in another
- * group. An election or a slot migration drops all of a group's records. The balancer's port for
- * stale reads responds immediately if a round that began within the staleness bound has confirmed
- * the records; only these reads trust a clock. Roll calls need a feature level (the cluster-wide
- * version that enables new formats) of at least 6.
+ * <p>A transaction's lock on a key counts as a change, because the transaction may commit in
+ * another group before the key's group learns of it. An election or a slot migration drops all of a
+ * group's records. A separate port serves clients that accept slightly stale data. That port
+ * responds immediately if a round that began within the staleness bound has confirmed the records;
+ * only these reads trust a clock. Roll calls need a feature level (the cluster-wide version that
+ * enables new formats) of at least 6.
  */
 @NullMarked
 package dev.flotilla.client.routing.cache;

@@ -103,9 +103,9 @@ final class BatchCall {
     private int bytes;
 
     /**
-     * The slot that stores the batch's retry session (a client session for deduplication). A
-     * session drops acknowledged results when it is used again, so choosing the lowest slot, which
-     * batches often share, frees them sooner.
+     * The lowest slot of the writes, which stores the batch's results for deduplicating retries. A
+     * later command from this client to the same slot frees those results, and batches often share
+     * their lowest slot.
      */
     private int lowestSlot = Slots.COUNT;
 

@@ -19,8 +19,8 @@ import java.util.concurrent.TimeUnit;
  */
 final class CachedCall extends Lookup {
   /**
-   * The shortest timeout for which the cache is used, because a roll call may stall for a while
-   * before the reads that wait for it are sent to the leader.
+   * The shortest timeout for which the cache is used. Reads wait for a while before they give up on
+   * a stalled roll call, and must then still have time to reach the leader.
    */
   private static final long MIN_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 

@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Each group has a separate session, because the slowest command holds back the lowest number,
  * and a group without a leader must not delay the clean-up in others. A command whose slot migrates
  * stays in the session that numbered it. The slot's records of that session migrate with the slot,
- * so the new owner recognises a retry, and the lowest number does not pass the command meanwhile.
+ * so the slot's new group recognises a retry. The command counts as in flight meanwhile, so its
+ * result is not dropped.
  */
 public final class ClientSession {
   private final long clientHigh;

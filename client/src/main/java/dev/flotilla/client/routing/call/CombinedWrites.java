@@ -52,9 +52,10 @@ final class CombinedWrites {
   private final AtomicInteger unanswered = new AtomicInteger();
 
   /**
-   * The limit on outstanding combined writes. A batch counts only once against its group's
-   * in-flight limit, so further writes are sent individually. That limit then still keeps a group
-   * without a leader from exhausting the balancer.
+   * The number of unanswered combined writes from which further writes are sent individually. The
+   * router limits each group's requests in flight, so that a group without a leader cannot exhaust
+   * the balancer. A whole batch counts as one request, so unlimited combining would defeat that
+   * protection.
    */
   private final int maxUnanswered;
 

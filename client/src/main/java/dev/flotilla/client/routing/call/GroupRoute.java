@@ -52,8 +52,8 @@ final class GroupRoute {
   final NearReplica nearReplicas;
 
   /**
-   * Detects when watches have polled for so long without seeing a new log entry that their leader
-   * may be partitioned from the group.
+   * Detects when watches, which poll the leader for changed keys, have seen no new log entry for so
+   * long that the leader may be partitioned from the group.
    */
   final IdlePollDetector idlePolls = new IdlePollDetector();
 

@@ -45,7 +45,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** The encoded request, which changes between attempts only for a read. */
   private volatile ByteString body;
 
-  /** The session that assigned the sequence number; null if the caller did, or for a read. */
+  /** The session that numbered this write; null for a read, or if the application numbered it. */
   private final @Nullable ClientSession session;
 
   private final long sessionSeq;
@@ -275,8 +275,8 @@ final class RouteCall<A extends GroupAnswer> {
       router.events.redirected(group.id);
     }
     if (toWait == RetryReason.KEY_LOCKED) {
-      // A retried read names the transaction lock that blocked it, so that later locks cannot
-      // starve it.
+      // The retry names the transaction lock that blocked the read. The group then ignores newer
+      // locks, so that they cannot starve the read.
       body = request.encodeAfterLock(body, reply);
     }
     if (toWait != null) {
@@ -456,7 +456,7 @@ final class RouteCall<A extends GroupAnswer> {
     retry(suspected, true, RetryReason.NODE_LOST, "the leader was deposed");
   }
 
-  /** Checks the leader if the long polls of watches have seen no new log entry for a while. */
+  /** Looks for a newer leader if watches see no new entry for long: theirs may be partitioned. */
   private void pollEnded(long index) {
     if (request.op() == Op.MVCC_WATCH
         && group.idlePolls.onPollEnded(index, router.now())
@@ -507,8 +507,8 @@ final class RouteCall<A extends GroupAnswer> {
       return;
     }
     if (last == RetryReason.NODE_LOST) {
-      // Triggers a search for the cluster's current nodes. A failed leader search would do so too,
-      // but stale reads, such as those of watches, start none.
+      // The cluster may have moved to other nodes, so have the router rediscover them. A failed
+      // leader search would do that too, but stale reads never search for a leader.
       router.reportUnreachable();
     }
     finish(last.code(), wait.messageToGiveUp());
@@ -535,7 +535,7 @@ final class RouteCall<A extends GroupAnswer> {
     boolean waitsForKey;
     synchronized (this) {
       waitsForKey = retryState.isWaitingForKey();
-      // Another attempt may have been sent since the caller checked.
+      // Another thread may have sent an attempt since the decision to fail.
       maybeApplied |= inFlight && request.isWrite();
       unknown = maybeApplied;
       if (!end()) {

@@ -198,7 +198,10 @@ public final class Router implements KvService, MvccService, LiveLayout {
     });
   }
 
-  /** Sets the source that is consulted before a request is rejected for its feature level. */
+  /**
+   * Sets the way to fetch the cluster's current feature level, which is done before a request is
+   * rejected for needing a higher one.
+   */
   public void setLevelSource(LevelSource source) {
     levels = source;
   }

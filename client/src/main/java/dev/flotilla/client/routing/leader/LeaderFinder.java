@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds a group's leader by sending a linearizable read to all members concurrently. Only a leader
- * with a quorum can answer it, so an answer is proof, while a hint may be outdated. After a round
+ * Finds a group's leader in rounds, each of which sends a linearizable read to all members
+ * concurrently. Only a leader with a quorum can answer the read, so an answer is proof. Other
+ * members reply with a hint, the leader as they know it, which may be outdated. After a round
  * without a result, former members are queried too.
  *
  * <p>At most one round per group runs at a time, however many requests wait for it. The pause

@@ -46,7 +46,10 @@ public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int by
     return KvRequest.Consistency.LINEARIZABLE;
   }
 
-  /** Returns false, because one migrating slot must not delay the writes to all others. */
+  /**
+   * Returns false, so that the batch fails instead of waiting while {@code sessionSlot} migrates.
+   * One migrating slot must not delay the writes to all others.
+   */
   @Override
   public boolean waitsForMigration() {
     return false;

@@ -26,8 +26,8 @@ public interface GroupRequest<A extends GroupAnswer> {
   }
 
   /**
-   * Returns whether the router must assign a sequence number for deduplication if the caller
-   * supplied none.
+   * Returns whether the router must assign a sequence number for deduplication if the call's
+   * options have none.
    */
   default boolean needsSequenceNumber() {
     return isWrite();
@@ -105,7 +105,10 @@ public interface GroupRequest<A extends GroupAnswer> {
     }
   }
 
-  /** Returns the response to report when an earlier copy of the command may still take effect. */
+  /**
+   * Returns the response to report when an earlier, unanswered attempt to send the command may
+   * still take effect.
+   */
   default A markInDoubt(A answer) {
     return answer;
   }

@@ -78,8 +78,9 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
           throw new IllegalArgumentException("a command without an identity could not be retried");
         }
         Command.Builder command = execute.command().toBuilder();
-        // The level enables behavior that release 0.1 lacks, such as recording a lease's owner.
-        // Each command carries it, so that older log entries replay with their original results.
+        // The level enables behavior that release 0.1 lacks, such as recording which user created a
+        // lease. Each command carries it, so that older log entries replay with their original
+        // results.
         if (level >= Levels.V0_2) {
           command.setLevel(level);
         }

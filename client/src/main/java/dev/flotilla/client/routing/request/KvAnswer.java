@@ -183,8 +183,8 @@ public sealed interface KvAnswer extends GroupAnswer {
   /**
    * A transaction had no effect, because a writer that started earlier has a reservation for a key
    * that the transaction writes. Reservations are advisory holds on contended keys, which keep
-   * optimistic writers from starving. Only a transaction that itself carries a reservation gets
-   * this response.
+   * optimistic writers from starving. Only a transaction that takes part in this scheme, by naming
+   * a reservation in its request, gets this response.
    */
   record KeyReserved(int group, long term) implements KvAnswer {
     @Override
@@ -322,7 +322,7 @@ public sealed interface KvAnswer extends GroupAnswer {
   enum FailureCode {
     /** The request is invalid; a retry fails too. */
     BAD_REQUEST(false),
-    /** The caller lacks permission. */
+    /** The user lacks permission. */
     FORBIDDEN(false),
     TOO_LARGE(false),
     /** An add to a value that is not a number. */
@@ -336,7 +336,7 @@ public sealed interface KvAnswer extends GroupAnswer {
      * The write would add bytes under a prefix whose quota is full. The message names the quota.
      */
     QUOTA_EXCEEDED(false),
-    /** A limit is exceeded. */
+    /** A limit on load, such as on requests in flight or their memory, is exceeded. */
     OVERLOADED(true),
     /** No leader answered. */
     NO_LEADER(true),

@@ -28,13 +28,16 @@ import org.jspecify.annotations.Nullable;
  * unchanged; its {@link Operation} describes it.
  */
 public sealed interface KvRequest {
-  /** The response size up to which a caller need not reserve memory before a read. */
+  /**
+   * The size up to which a response counts as small. A balancer reserves memory before it reads a
+   * larger one.
+   */
   int SMALL_RESPONSE_BYTES = 16 << 10;
 
   /** Returns the type of operation, for metrics and the audit log. */
   Op op();
 
-  /** Returns the keys for which the caller needs permissions. */
+  /** Returns the keys that the requesting user must be permitted to read or write. */
   List<KeyRangeAccess> keyAccesses();
 
   /** Returns whether the operation may change state. */
@@ -198,10 +201,10 @@ public sealed interface KvRequest {
    *     #needsHigherLimit}
    * @param outcomeOnly whether no results are stored for deduplication, so that a retry gets none.
    *     In return the transaction may have {@link TxnLimits#MAX_OPS} operations
-   * @param reservation the advisory hold on contended keys ("claim" on the wire) of a batch of
-   *     Redis commands that reads keys in order to write them. A snapshot reserves its keys. A
-   *     transaction with writes yields to older reservations, so the response may be {@link
-   *     KvAnswer.KeyReserved}
+   * @param reservation identifies a batch of Redis commands that reads contended keys in order to
+   *     write them. The batch's snapshot reserves its keys, that is, takes advisory locks on them.
+   *     The batch's write gets the response {@link KvAnswer.KeyReserved} if an older batch has
+   *     reserved one of its keys
    */
   record Txn(
       List<Command> ops,
@@ -213,7 +216,10 @@ public sealed interface KvRequest {
     public enum Mode {
       /** The transaction waits for the router's other transactions on the same keys. */
       QUEUED,
-      /** The caller orders the transactions that share keys. */
+      /**
+       * The transaction does not wait, because the code that submits it already orders the
+       * transactions that share keys.
+       */
       ORDERED,
       /** A read that is atomic only within each group; see {@link #perGroupRead}. */
       PER_GROUP,
@@ -260,7 +266,7 @@ public sealed interface KvRequest {
 
     /**
      * Like {@link #perGroupRead}, but the response is {@link KvAnswer.KeyReserved} while another
-     * batch's reservation is ahead.
+     * batch's reservation has priority on one of the keys.
      */
     public static Txn yieldingPerGroupRead(List<Command> reads, Claim reservation) {
       return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP_YIELDING, reservation);

@@ -36,7 +36,7 @@ public interface KvService {
 
   /**
    * Executes a write with the default timeout and no caller-supplied sequence number. Under load it
-   * may wait briefly, and share a command with the writes of other callers.
+   * may wait briefly, to be combined with other writes into one Raft command.
    *
    * @param timer records the breakdown of the write's latency
    */
@@ -53,8 +53,9 @@ public interface KvService {
 
   /**
    * Sends one step (a request of a two-phase commit) of a transaction that is too large for one log
-   * entry, and that the caller coordinates. Only the implementation that sends directly to the
-   * groups' leaders supports this. The default fails, with 0 as the group id and term.
+   * entry. The Redis layer coordinates such transactions. Only the implementation that sends
+   * directly to the groups' leaders supports this. The default fails, with 0 as the group id and
+   * term.
    */
   default CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
     return CompletableFuture.completedFuture(

@@ -20,8 +20,8 @@ public sealed interface MvccRequest {
    * A query.
    *
    * @param minIndex the log index that a replica must have applied before it serves a stale read,
-   *     or 0 to respond immediately. A long poll passes the index of its last answer plus one, and
-   *     repeats on timeout
+   *     or 0 to respond immediately. A long poll, which waits for the group's next change, passes
+   *     the index of its last answer plus one, and repeats on timeout
    * @param large whether the answer may have more than {@link KvRequest#SMALL_RESPONSE_BYTES}. Only
    *     a few large reads may be in flight, so avoid them for concurrent long polls
    */

@@ -62,7 +62,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public int bytes() {
     return request instanceof KvRequest.Write write
-        // The size that counts against the sender's limit on bytes in flight.
+        // The size that counts against the router's limit on bytes in flight.
         ? write.operation().budgetBytes(write.message())
         : 0;
   }
@@ -84,9 +84,9 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case KvRequest.Read read when read.consistency() == Consistency.STALE ->
           read.message().toBuilder().setIgnoresLocks(true).build().toByteString();
       case KvRequest.Read read -> read.message().toByteString();
-      // The infix is a substring filter on keys. followsMoves promises that the caller checks each
-      // page for a concurrent slot migration, which could hide keys. knowsTypes promises that it
-      // can tell Redis collections from strings.
+      // The infix is a substring filter on keys. followsMoves promises the group that this client
+      // checks each page for a concurrent slot migration, which could hide keys. knowsTypes
+      // promises that this client can tell Redis collections from strings.
       case KvRequest.Scan scan ->
           Query.newBuilder()
               .setList(

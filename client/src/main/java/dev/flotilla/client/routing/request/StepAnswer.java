@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param stamps for a snapshot read, a version stamp per operation. Equal stamps in two reads show
  *     that the key did not change; see kv.proto
- * @param inDoubt whether another copy of the command may still take effect
+ * @param inDoubt whether an earlier, unanswered attempt to send the step may still take effect
  */
 public record StepAnswer(
     int group, long term, CommandResult result, List<Long> stamps, boolean inDoubt)

@@ -9,8 +9,8 @@ import dev.flotilla.proto.operation.TxnLimits;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Validates a transaction before anything is sent. The limits of a single key and value are
- * settings of the groups, which check them.
+ * Validates a transaction before anything is sent. The size of each key and value is checked later,
+ * by its Raft group.
  */
 final class TxnValidation {
   private TxnValidation() {}
@@ -20,8 +20,8 @@ final class TxnValidation {
    * is none.
    */
   static @Nullable OpFailed validate(KvRequest.Txn txn, int maxBytes) {
-    // The limit for users' transactions (MAX_PUBLIC_OPS) is lifted to MAX_OPS if only the outcome,
-    // not each result, is stored for retries.
+    // Groups store each operation's result to answer retries. An outcome-only transaction stores
+    // none, and so may have more operations.
     int maxOps = txn.outcomeOnly() ? TxnLimits.MAX_OPS : TxnLimits.MAX_PUBLIC_OPS;
     if (txn.ops().size() > maxOps) {
       return opFailed(
@@ -55,8 +55,8 @@ final class TxnValidation {
     if (!operation.isAllowedInTransaction()) {
       return "a transaction cannot have the operation " + operation.label();
     }
-    // Only these two modes allow writes. Transactions that share keys wait for each other in this
-    // process (QUEUED), or are ordered by the caller (ORDERED).
+    // Only these two modes allow writes. The router queues transactions that share keys (QUEUED),
+    // unless the Redis layer has already ordered them (ORDERED).
     if (mode != Mode.QUEUED && mode != Mode.ORDERED && !operation.isReadOnly()) {
       return "a read cannot have the operation " + operation.label();
     }

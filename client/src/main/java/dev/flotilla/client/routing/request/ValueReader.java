@@ -14,7 +14,10 @@ public final class ValueReader {
   private final KvService service;
   private final RouterEnvironment.Ticker ticker;
 
-  /** The memory that one call may use for values. Its owner releases what was reserved. */
+  /**
+   * The memory that one call may use for values. {@link ValueReader} only reserves memory; the code
+   * that supplies the quota must release it.
+   */
   @FunctionalInterface
   public interface MemoryQuota {
     MemoryQuota UNLIMITED = (bytes, timeoutNanos) -> CompletableFuture.completedFuture(true);

@@ -32,7 +32,9 @@ import org.jspecify.annotations.Nullable;
  * (the groups and the owner of each slot), so a key whose slot migrates is in exactly one response.
  */
 public final class MergingScan implements PagedScan {
-  /** Limits the rounds per page, because a round can find no keys. */
+  /**
+   * Limits the rounds per page, because a round may find only expired keys, which are not listed.
+   */
   private static final int MAX_ROUNDS = 64;
 
   private static final int MARGIN_KEYS = 8;
@@ -126,8 +128,9 @@ public final class MergingScan implements PagedScan {
     private long bytes;
 
     /**
-     * The groups' highest estimate of the messages that deleting one listed key would send to a
-     * watcher. A range delete uses the estimate to throttle itself.
+     * The highest number of messages that a watcher would receive if one listed key were deleted,
+     * as the groups estimate it. A range delete lists its keys with this scan, and slows down
+     * accordingly so that watchers keep up.
      */
     private int messagesPerDelete;
 

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
  * migration, takes effect once, and is counted once, and watches, caches and quotas need no special
  * case.
  *
- * <p>The deletes are sent in batches, to all groups in parallel. That would overrun watchers, so
- * the steps are throttled while the groups report watchers.
+ * <p>The deletes are sent in batches, to all groups in parallel. Clients that watch the keys could
+ * not keep up with that rate, so the steps are throttled if a listed page reports such watchers.
  *
  * <p>A key that exists throughout is deleted. A key that is written meanwhile may stay.
  */
@@ -38,8 +38,8 @@ public final class RangeDelete {
   public static final int MAX_STEP_KEYS = 1_000;
 
   /**
-   * The limit on concurrent unbatched deletes, well below a group's in-flight limit, which other
-   * callers share.
+   * The limit on concurrent unbatched deletes, well below the router's limit on all requests in
+   * flight to one group.
    */
   private static final int MAX_IN_FLIGHT = 250;
 
@@ -149,8 +149,8 @@ public final class RangeDelete {
     return Objects.requireNonNullElseGet(before.prefetched, () -> list(range, limit, options))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Failed failed) {
-            // A prefetched failure dates from the previous step, which the caller may be retrying,
-            // so list again.
+            // A prefetched failure dates from the previous step, and may be outdated if this step
+            // is a retry, so list again.
             return before.prefetched == null
                 ? CompletableFuture.completedFuture(before.failed(failed))
                 : step(new Progress(before.deleted, range), limit, options, prefetches);

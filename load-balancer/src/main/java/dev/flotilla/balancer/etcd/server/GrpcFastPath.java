@@ -54,7 +54,10 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
   private final GrpcFrames frames;
   private final CallTimeouts timeouts;
 
-  /** The stream property that holds a call's admission permit until the response is written. */
+  /**
+   * The stream property that holds a call's permit from admission control, which limits each
+   * client's concurrent calls and memory.
+   */
   private final Http2Connection.PropertyKey permitKey;
 
   private final List<PendingCall> pendingCalls = new ArrayList<>();
@@ -211,7 +214,8 @@ final class GrpcFastPath extends Http2FrameListenerDecorator {
       Status status) {
     Permit permit = stream.isResetSent() ? null : stream.removeProperty(permitKey);
     if (permit != null) {
-      // The response counts against the caller's quota until it has been written to the socket.
+      // The call counts against the client's limits until its response has been written to the
+      // socket.
       frames
           .write(context, stream.id(), answer, status)
           .addListener(_ -> admission.release(permit));

@@ -28,7 +28,7 @@ abstract sealed class JsonResponseWriter {
   void onReady(Runnable action) {}
 
   /**
-   * Called when the caller disconnects. Ends the response, so that the HTTP request no longer
+   * Called when the HTTP client disconnects. Ends the response, so that the HTTP request no longer
    * counts as in flight.
    */
   void abandon() {

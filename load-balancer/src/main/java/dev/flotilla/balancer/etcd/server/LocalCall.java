@@ -63,7 +63,7 @@ final class LocalCall extends ServerCall<Message, Message> {
     });
   }
 
-  /** Called when the caller disconnects. */
+  /** Called when the gateway's HTTP client disconnects. */
   void cancel() {
     events.execute(() -> {
       if (isOpen()) {

@@ -16,7 +16,10 @@ public interface ScriptHost {
   /** Runs a command. An error is returned, not thrown. */
   Reply call(List<ByteString> command);
 
-  /** Returns whether the caller may run a command, or null if there is no such command. */
+  /**
+   * Returns whether the user who runs the script may run a command, or null if there is no such
+   * command.
+   */
   @Nullable Boolean permits(List<ByteString> command);
 
   /** Returns the number of steps that the script's commands have cost so far. */

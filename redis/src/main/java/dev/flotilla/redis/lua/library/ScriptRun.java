@@ -283,8 +283,9 @@ public final class ScriptRun extends LuaMachine {
     for (int i = 0; i < items.size(); i++) {
       ByteString item = items.get(i);
       bytes += item.size();
-      // A huge argument is copied once, up front, because each copy made on access would stay
-      // charged until the budget next recounts the reachable values.
+      // An argument that is not copied here is copied on every access. Each such copy counts
+      // against the script's memory until the budget next checks which values are still reachable,
+      // so a huge argument is copied once, up front.
       boolean copies = bytes <= COPIED_ARGUMENT_BYTES || item.size() > COPIED_ARGUMENT_BYTES;
       list.set(i + 1, copies ? ReplyConversion.text(item, budget) : item);
     }

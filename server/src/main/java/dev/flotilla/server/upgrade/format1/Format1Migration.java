@@ -146,8 +146,9 @@ public final class Format1Migration {
       if (log.isPresent() && log.get().base.index() > Format1State.appliedIndex(old)) {
         snapshotFor(log.get(), directory + "/snapshots").ifPresent(old::install);
       }
-      // Restart the copy if the source has changed, as it does if the old release ran again after
-      // the last attempt. The header record identifies the source's content.
+      // Restart the copy if the old state has changed, as it does if the old release ran again
+      // after the last attempt. The old state's header record, which includes its applied index,
+      // reveals such a change.
       String source = staged(name + ".source");
       ByteBuffer header = ByteBuffer.wrap(Format1State.header(old));
       if (!disk.exists(source) || !DiskFiles.read(disk, source, 256).equals(header)) {

@@ -94,8 +94,8 @@ final class Format1Segments implements AutoCloseable {
     for (int segmentIndex = 0; segmentIndex < segments.size(); segmentIndex++) {
       Segment segment = segments.get(segmentIndex);
       Batch first = batchAt(segment, SECTOR_BYTES);
-      // At startup, WAL recovery rewrites the last batches to a new segment, and those copies
-      // supersede the originals.
+      // At each startup, the node copied the last batches to a new segment, in case they were only
+      // in the page cache. Those copies supersede the originals.
       long limit = firstBatchAfter(segmentIndex);
       if (first == null || first.number() >= limit) {
         continue;

@@ -45,7 +45,10 @@ public final class MvccModel {
     long ttlMillis;
     long renewedAt;
 
-    /** The expiry time as of the last check, which a renewal does not update. */
+    /**
+     * The time at which {@code beginEntry} next tests the lease for expiry. A renewal does not
+     * update this time.
+     */
     long nextCheckAt;
   }
 
