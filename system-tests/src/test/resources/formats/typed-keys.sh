@@ -64,6 +64,21 @@ change_keys_of_format_6() {
   change "PFADD visitors late; APPEND large-string !; HSET large-hash small 1"
 }
 
+# What release 0.6 has added: hash fields that expire, and each database's key count.
+write_keys_of_format_7() {
+  change "HSETEX fields PXAT $LATE FIELDS 200 $(many 200 "field@ @$PADDING")"
+  change "SELECT 13; SET counted 1 PXAT $LATE; MSET $(many 5 'counted@ @')"
+  change "SELECT 14; MSET $(many 50 'flushed@ @')"
+}
+
+# The script writes more than one command can carry, so it runs as a large transaction. FLUSHDB deletes in batches.
+change_keys_of_format_7() {
+  change "HPERSIST fields FIELDS 1 field1; HPEXPIRE fields 1 FIELDS 1 field2; HGETDEL fields FIELDS 1 field3"
+  change "FUNCTION LOAD \"#!lua name=large\\nredis.register_function('push', function(keys) \
+    for i = 1, 5 do redis.call('RPUSH', keys[1], string.rep(i, 1000000)) end end)\"; FCALL push 1 large-list"
+  change "SELECT 13; DELEX counted1 IFEQ 1; SELECT 14; FLUSHDB"
+}
+
 # Prints lines of the form COMMANDS => REPLIES.
 expect_typed_keys() {
   local key replies question questions=(
@@ -79,6 +94,10 @@ expect_typed_keys() {
   ((format < 6)) || questions+=(
     'XINFO GROUPS jobs' 'XPENDING jobs workers' 'XINFO STREAM jobs FULL COUNT 0' 'PFCOUNT visitors'
     'GEODIST places berlin paris km' 'GETRANGE large-string 2000000 -1' 'HSTRLEN large-hash field' 'FUNCTION LIST'
+  )
+  ((format < 7)) || questions+=(
+    'HLEN fields' 'HPEXPIRETIME fields FIELDS 4 field1 field2 field3 field200' 'HGET fields field200'
+    'LLEN large-list' 'SELECT 13; DBSIZE' 'SELECT 14; DBSIZE'
   )
   for key in string small-hash hash '{pages}list' set zset stream deleted expired; do
     questions+=("TYPE $key; PEXPIRETIME $key")

@@ -48,7 +48,13 @@ final class StoredBackupTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"backup-0.3.0", "backup-0.3.0-every-operation", "backup-0.4.0", "backup-0.5.0"})
+      strings = {
+        "backup-0.3.0",
+        "backup-0.3.0-every-operation",
+        "backup-0.4.0",
+        "backup-0.5.0",
+        "backup-0.6.0"
+      })
   void itsLogReplaysToWhatItsReleaseAnswered(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
     Map<String, String> exported = new TreeMap<>();
@@ -102,7 +108,13 @@ final class StoredBackupTest {
 
   @ParameterizedTest
   @ValueSource(
-      strings = {"backup-0.3.0", "backup-0.3.0-every-operation", "backup-0.4.0", "backup-0.5.0"})
+      strings = {
+        "backup-0.3.0",
+        "backup-0.3.0-every-operation",
+        "backup-0.4.0",
+        "backup-0.5.0",
+        "backup-0.6.0"
+      })
   void itIsListedAndVerifiedAndStaysAsItIs(String name) throws IOException {
     var _ = RecordedData.unpack(name, temp);
     Path target = temp.resolve("target");
@@ -151,7 +163,7 @@ final class StoredBackupTest {
 
   @Tag("slow")
   @ParameterizedTest
-  @ValueSource(strings = {"backup-0.4.0", "backup-0.5.0"})
+  @ValueSource(strings = {"backup-0.4.0", "backup-0.5.0", "backup-0.6.0"})
   void aRestoreKeepsTypedKeysAndEndsTheTransactionsOfItsCut(String name) throws Exception {
     var _ = RecordedData.unpack(name, temp);
     String target = temp.resolve("target").toString();

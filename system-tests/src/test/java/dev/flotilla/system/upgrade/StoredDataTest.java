@@ -74,7 +74,14 @@ final class StoredDataTest {
   @Tag("slow")
   @ParameterizedTest
   @ValueSource(
-      strings = {"format-5-killed", "format-5-stopped", "format-6-killed", "format-6-stopped"})
+      strings = {
+        "format-5-killed",
+        "format-5-stopped",
+        "format-6-killed",
+        "format-6-stopped",
+        "format-7-killed",
+        "format-7-stopped"
+      })
   void opensWithItsTypedKeysAndEndsItsTransactions(String name) throws Exception {
     open(name, true);
   }
@@ -109,7 +116,7 @@ final class StoredDataTest {
         // The file names n3, which has left g1 and may be gone for good.
         assertThat(run("members", "meta", "-c", data)).contains("n4").doesNotContain("n3");
       }
-      if (name.startsWith("format-6")) {
+      if (name.matches("format-[67].*")) {
         assertThat(run("quota", "-c", data)).contains("redis/15/");
         Awaitility.await("the quota is recounted")
             .atMost(PATIENCE)
