@@ -199,10 +199,9 @@ public final class BeyondBenchmark extends Benchmark {
                 new RespProtocol(1, false),
                 experiment == Experiment.SIZE_READS ? data::get : data::set,
                 testbed.log);
-        if (server.subject() == Subject.FLOTILLA) {
-          // The arguments are the unmeasured and the measured seconds.
-          failures += loop.run(0, timing.warmup).failures();
-        }
+        // The arguments are the unmeasured and the measured seconds.
+        long warmUpFailures = loop.run(0, timing.warmup).failures();
+        failures += server.subject() == Subject.FLOTILLA ? warmUpFailures : 0;
         candidates.add(
             new TrialRunner.Candidate(
                 server.subject(), "", server.pids(), seconds -> loop.run(1, seconds)));

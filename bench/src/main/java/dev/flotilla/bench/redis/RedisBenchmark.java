@@ -121,6 +121,14 @@ public final class RedisBenchmark extends Benchmark {
           "Compares CPU time precisely: one workload at a time warms the caches for this long, and then alternates between the systems, which are not paused. Use many short rounds.")
   private @Nullable Double interleave;
 
+  @Option(
+      names = "--cache-warmup",
+      paramLabel = "TIME",
+      converter = Converters.Seconds.class,
+      description =
+          "Measures one workload at a time, after it has warmed the caches for this long.")
+  private @Nullable Double cacheWarmUp;
+
   @Option(names = "--keys", paramLabel = "N", description = "Number of strings, and of hashes.")
   private int keys = Scale.KEYS;
 
@@ -173,6 +181,7 @@ public final class RedisBenchmark extends Benchmark {
     require(
         members >= 100 && members <= Dataset.MAX_INITIAL_KEYS / LARGE_SIZE_FACTOR,
         "--members: from 100 to 1,000,000");
+    require(interleave == null || cacheWarmUp == null, "--cache-warmup: --interleave has its own");
     require(pending >= 1, "--pending: at least 1");
     require(pushes >= 1_000 && pushes <= 1_000_000_000, "--pushes: from 1,000 to a billion");
     require(
@@ -303,10 +312,12 @@ public final class RedisBenchmark extends Benchmark {
         }
       }
       loads.warmUp();
-      if (interleave == null) {
-        loads.measure(this::pids);
-      } else {
+      if (interleave != null) {
         loads.interleave(this::pids, interleave);
+      } else if (cacheWarmUp != null) {
+        loads.measureRowByRow(this::pids, cacheWarmUp);
+      } else {
+        loads.measure(this::pids);
       }
       if (isChosen(RedisPart.BLOCKED)) {
         measureBlocked(RedisRow.BLOCKED);

@@ -105,8 +105,36 @@ final class RedisLoadRunner {
    * @param pids returns the process ids of a system's servers
    */
   void measure(Function<Subject, List<Long>> pids) throws IOException, InterruptedException {
+    runRounds(List.copyOf(loads), pids);
+  }
+
+  /** Like {@link #measure}, but finishes one row before the next, after warming its caches. */
+  void measureRowByRow(Function<Subject, List<Long>> pids, double cacheWarmUpSeconds)
+      throws IOException, InterruptedException {
+    for (RedisRow row : rows()) {
+      runRounds(warmCaches(row, cacheWarmUpSeconds), pids);
+    }
+  }
+
+  private List<RedisRow> rows() {
+    return loads.stream().map(RedisLoad::row).distinct().toList();
+  }
+
+  /** Runs a row's workload on Flotilla, and returns the row's workloads for all systems. */
+  private List<RedisLoad> warmCaches(RedisRow row, double seconds) throws InterruptedException {
+    List<RedisLoad> ofRow = loads.stream().filter(load -> load.row() == row).toList();
+    for (RedisLoad load : ofRow) {
+      if (load.subject() == Subject.FLOTILLA) {
+        warmUp(load, seconds);
+      }
+    }
+    return ofRow;
+  }
+
+  private void runRounds(List<RedisLoad> chosen, Function<Subject, List<Long>> pids)
+      throws IOException, InterruptedException {
     runner.runRoundRobin(
-        List.copyOf(loads),
+        chosen,
         (round, load) -> attempt(load, () -> runTrial(round, load, pids.apply(load.subject()))));
   }
 
@@ -123,12 +151,9 @@ final class RedisLoadRunner {
    */
   void interleave(Function<Subject, List<Long>> pids, double cacheWarmUpSeconds)
       throws IOException, InterruptedException {
-    for (RedisRow row : loads.stream().map(RedisLoad::row).distinct().toList()) {
+    for (RedisRow row : rows()) {
       List<TrialRunner.Candidate> candidates = new ArrayList<>();
-      for (RedisLoad load : loads.stream().filter(each -> each.row() == row).toList()) {
-        if (load.subject() == Subject.FLOTILLA) {
-          warmUp(load, cacheWarmUpSeconds);
-        }
+      for (RedisLoad load : warmCaches(row, cacheWarmUpSeconds)) {
         candidates.add(candidate(load, pids.apply(load.subject())));
       }
       attempt(RunLog.label(row), () -> runner.interleave(row.experiment, candidates));

@@ -11,17 +11,20 @@ public enum ReleasePart {
   CLIENTS("HTTP, etcd clients and failover", "--only http,grpc,failover --rounds 5", "targets"),
   REDIS(
       "The Redis port",
-      "redis --only set,hset,pipeline,lpush,zadd,get,get-pipeline,get-uncached,get-stale,bullmq,stream,failover --no-baselines --rivals valkey --warmup 150 --rounds 5 --seconds 3",
+      "redis --only set,hset,multi,pipeline,lpush,zadd,get,get-pipeline,get-uncached,get-stale,bullmq,stream,failover --no-baselines --rivals valkey --warmup 150 --cache-warmup 15 --rounds 5 --seconds 3",
       "redis"),
   TRANSACTIONS(
       "Transactions",
       "transactions --only writes,transfers --rivals etcd --warmup 80 --rounds 5 --seconds 3",
       "transactions"),
-  /** Measures how write throughput grows with the number of groups. */
+
   /** Measures random reads and writes of ten times more data than a node has memory. */
   BEYOND(
-      "Data beyond memory", "beyond --only compare --warmup 60 --rounds 3 --seconds 12", "beyond"),
-  /** Needs a machine with many cores. With few, the JIT compilers use up the nodes' CPU limits. */
+      "Data beyond memory", "beyond --only compare --warmup 40 --rounds 3 --seconds 12", "beyond"),
+  /**
+   * Measures how write throughput grows with the number of groups. This needs many cores. With few,
+   * the JIT compilers use up the nodes' CPU limits.
+   */
   SCALE(
       "Groups on dedicated nodes",
       "growth --only scale --warmup 120 --rounds 3 --seconds 5",
