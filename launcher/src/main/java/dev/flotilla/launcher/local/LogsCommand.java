@@ -153,7 +153,7 @@ public final class LogsCommand implements Callable<Integer> {
       return new CommandFailure(
           name == null ? ExitCode.FAILED : ExitCode.NOT_FOUND,
           "There are no logs in " + directory + ".",
-          "Start a cluster with: flotilla start (or name its folder with --data-dir).");
+          "Name a cluster with --cluster FILE or --data-dir, or start one with: flotilla start");
     }
     return CommandFailure.notFound(
         "There is no log of " + name + DidYouMean.hint(name, known) + " in " + directory + ".",

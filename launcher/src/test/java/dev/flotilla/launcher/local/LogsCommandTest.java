@@ -142,7 +142,7 @@ class LogsCommandTest {
   @Test
   void noLogsAtAllAreOneAndSayHowToGetSome() {
     assertThat(logs()).isEqualTo(ExitCode.FAILED);
-    assertThat(run.err()).contains("There are no logs in", "flotilla start");
+    assertThat(run.err()).contains("There are no logs in", "flotilla start", "--cluster");
   }
 
   @Test

@@ -46,6 +46,12 @@ final class ThreeMachinesIT {
             .containsExactlyInAnyOrder(
                 "n" + machine + ".key flotilla 600", "balancer-b" + machine + ".key flotilla 600");
       }
+      cluster.follow("Back up");
+      eventually(
+          () -> assertThat(cluster.operate("flotilla status")).containsIgnoringCase("backup"));
+      eventually(() ->
+          assertThat(cluster.machine(1).run("cat /var/log/flotilla-backup.log"))
+              .contains("is complete"));
       String processes = cluster.machine(1).run("cat /run/units/*");
       repeatEachStep(cluster);
       replaceAtAnotherAddress(cluster);
