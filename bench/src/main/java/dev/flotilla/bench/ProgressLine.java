@@ -6,7 +6,11 @@ import java.io.PrintWriter;
 import java.util.Locale;
 import java.util.function.Consumer;
 
-/** Prints progress. Overwrites one line on a terminal; otherwise prints a line per update. */
+/**
+ * Prints a load generator's periodic progress reports (ticks). Overwrites one line on a terminal;
+ * otherwise prints a line per report. The backlog is the operations that are due but wait for a
+ * free client.
+ */
 final class ProgressLine implements Consumer<LoadRun.Tick> {
   private final PrintWriter out;
   private final boolean terminal;

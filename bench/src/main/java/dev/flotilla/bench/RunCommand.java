@@ -155,6 +155,7 @@ final class RunCommand implements Callable<Integer> {
 
   @Override
   public Integer call() throws Exception {
+    // Reject a workload whose operations the protocol does not support.
     workloads.forEach(driver::check);
     ArrivalSchedule schedule = validateOptions();
     DriverOptions.OpenDrivers opened = driver.open(threads);

@@ -45,8 +45,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The connections and threads behind a {@link FlotillaClient}, shared with the clients that {@link
- * FlotillaClient#withTimeout} derives. Traces, sends and awaits requests, each of which addresses
- * either the sharded keys or a keyspace (an etcd-compatible MVCC store in one Raft group).
+ * FlotillaClient#withTimeout} derives. Traces, sends and awaits requests. A request addresses
+ * either the sharded keys, which are spread over the groups by slot, or a keyspace, which is an
+ * etcd-compatible MVCC store in one Raft group.
  */
 final class ClientRuntime implements AutoCloseable {
   /** How long a blocking call keeps waiting for a response after its deadline. */
@@ -65,6 +66,7 @@ final class ClientRuntime implements AutoCloseable {
   /** The transport, which leads either directly to the nodes or through balancers. */
   final ClusterPath path;
 
+  /** This client's etcd-style leases, which are revoked when it closes. */
   final OpenLeases leases = new OpenLeases(this::isClientThread);
 
   private volatile boolean closed;
@@ -187,7 +189,8 @@ final class ClientRuntime implements AutoCloseable {
         options.identity() == null
             ? requests.stream().filter(KvRequest::isWrite).toList()
             : List.of();
-    TracedCall traced = writes.isEmpty() ? null : TracedCall.begin(tracer, Op.BATCH.text(), true);
+    TracedCall traced =
+        writes.isEmpty() ? null : TracedCall.begin(tracer, Op.BATCH.text(), /* writes= */ true);
     List<CompletableFuture<KvAnswer>> written =
         path.shardedKeys().executeAll(writes, TracedCall.options(traced, options));
     if (traced != null) {
@@ -195,7 +198,7 @@ final class ClientRuntime implements AutoCloseable {
     }
     var unused =
         failOnClose(
-            true,
+            /* isWrite= */ true,
             CompletableFuture.allOf(written.toArray(CompletableFuture[]::new)),
             closing -> written.forEach(answer -> answer.complete(closing)));
     Iterator<CompletableFuture<KvAnswer>> next = written.iterator();
@@ -240,7 +243,7 @@ final class ClientRuntime implements AutoCloseable {
 
   /** Completes the future when the client closes, unless the future is already done. */
   void completeOnClose(CompletableFuture<Void> end) {
-    failOnClose(false, end, closing -> end.complete(null));
+    failOnClose(/* isWrite= */ false, end, closing -> end.complete(null));
   }
 
   boolean isClosed() {
@@ -276,7 +279,7 @@ final class ClientRuntime implements AutoCloseable {
     CompletableFuture<Boolean> refreshed = path.refreshGroups(options);
     boolean reached =
         await(
-            failOnClose(false, refreshed, closing -> refreshed.complete(false)),
+            failOnClose(/* isWrite= */ false, refreshed, closing -> refreshed.complete(false)),
             options,
             why -> false);
     Map<String, CompletableFuture<Boolean>> failed = new TreeMap<>();
@@ -304,7 +307,10 @@ final class ClientRuntime implements AutoCloseable {
     checkMayBlock();
     CompletableFuture<Outcome<WatchPosition>> position = path.currentWatchPosition(keys, options);
     var unused =
-        failOnClose(false, position, closing -> position.complete(ClusterPath.positionTimedOut()));
+        failOnClose(
+            /* isWrite= */ false,
+            position,
+            closing -> position.complete(ClusterPath.positionTimedOut()));
     position.complete(await(position, options, why -> ClusterPath.positionTimedOut()));
     return position.join().orElseThrow();
   }
@@ -325,11 +331,13 @@ final class ClientRuntime implements AutoCloseable {
               () -> {
                 CompletableFuture<Progress> step =
                     deletes.stepAndPrefetch(before, new CallOptions(options.timeoutNanos(), null));
-                return failOnClose(true, step, closing -> step.complete(before.failed(closing)));
+                return failOnClose(
+                    /* isWrite= */ true, step, closing -> step.complete(before.failed(closing)));
               },
               message ->
                   before.failed(
-                      KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, true, message)));
+                      KvAnswer.Failed.unanswered(
+                          0, 0, FailureCode.TIMEOUT, /* isWrite= */ true, message)));
     }
     if (progress.failure() != null) {
       throw KeyspaceCalls.toException(progress.failure());
@@ -337,14 +345,20 @@ final class ClientRuntime implements AutoCloseable {
     return progress.deleted();
   }
 
+  /**
+   * Requests permission and an audit record for deleting a range. Returns the rejection, if any.
+   */
   private Optional<KvAnswer.Failed> authorizeDeletion(KeyInterval keys, CallOptions options) {
     checkMayBlock();
     CompletableFuture<Optional<KvAnswer.Failed>> refusal = path.authorizeDeletion(keys, options);
     return await(
-        failOnClose(false, refusal, closing -> refusal.complete(Optional.of(closing))),
+        failOnClose(
+            /* isWrite= */ false, refusal, closing -> refusal.complete(Optional.of(closing))),
         options,
         message ->
-            Optional.of(KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, false, message)));
+            Optional.of(
+                KvAnswer.Failed.unanswered(
+                    0, 0, FailureCode.TIMEOUT, /* isWrite= */ false, message)));
   }
 
   /**
@@ -372,7 +386,8 @@ final class ClientRuntime implements AutoCloseable {
     // Send nothing if interrupted, because the thread could not await the outcome of a
     // transaction's commit.
     if (Thread.currentThread().isInterrupted()) {
-      return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "interrupted");
+      return KvAnswer.Failed.unanswered(
+          0, 0, FailureCode.UNAVAILABLE, /* isWrite= */ false, "interrupted");
     }
     return await(
         execute(request, options, requestTracer),

@@ -106,7 +106,7 @@ public final class FlotillaClient implements AutoCloseable {
     return new FlotillaClient(
         runtime,
         new CallOptions(FlotillaClientBuilder.checkedNanos(timeout), options.identity()),
-        false);
+        /* ownsRuntime= */ false);
   }
 
   /**
@@ -131,7 +131,9 @@ public final class FlotillaClient implements AutoCloseable {
           "a caller's name has 1 to " + MAX_NAME_CHARS + " characters and no line break");
     }
     return new FlotillaClient(
-        runtime, new CallOptions(options.timeoutNanos(), CallerIdentity.of(name, seq, 0)), false);
+        runtime,
+        new CallOptions(options.timeoutNanos(), CallerIdentity.of(name, seq, 0)),
+        /* ownsRuntime= */ false);
   }
 
   /**

@@ -221,7 +221,7 @@ public final class FlotillaClientBuilder {
                 throughBalancers),
             tracer),
         new CallOptions(checkedNanos(timeout), null),
-        true);
+        /* ownsRuntime= */ true);
   }
 
   /**

@@ -35,7 +35,9 @@ final class KeyspaceCalls {
 
   private static final String LEASE_ENDED = "the lease has ended";
 
+  /** The client's connections and threads. */
   private final ClientRuntime runtime;
+
   private final CallOptions options;
   private final int group;
 
@@ -88,12 +90,13 @@ final class KeyspaceCalls {
   /** Sends a linearizable query whose response is expected to be small. */
   CompletableFuture<MvccAnswer> submit(Query query) {
     return runtime.execute(
-        new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);
+        new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, /* large= */ false),
+        options);
   }
 
   /** Like {@link #submit(Query)}, but waits for the result. */
   QueryResult query(Query query) {
-    return read(query, false).result();
+    return read(query, /* largeResponse= */ false).result();
   }
 
   CommandResult execute(Command.Builder command) {
@@ -122,14 +125,16 @@ final class KeyspaceCalls {
     RangePages pages = new RangePages(range);
     for (Optional<RangeRequest> next = Optional.of(pages.first()); next.isPresent(); ) {
       Query query = Query.newBuilder().setRange(next.get()).build();
-      next = pages.add(read(query, true).result().getRange());
+      next = pages.add(read(query, /* largeResponse= */ true).result().getRange());
     }
     return pages.response();
   }
 
   /** Reads the current revision, linearizably. */
   long revision() {
-    return read(HistoryReader.REVISION_RANGE_QUERY, false).result().getRevision();
+    return read(HistoryReader.REVISION_RANGE_QUERY, /* largeResponse= */ false)
+        .result()
+        .getRevision();
   }
 
   /**
@@ -145,10 +150,11 @@ final class KeyspaceCalls {
     // is no response.
     HistoryReader.Result result =
         runtime.awaitSteps(
-            () -> reader.next(from, keys, false, wait),
+            () -> reader.next(from, keys, /* withPrevious= */ false, wait),
             message ->
                 new HistoryReader.Unanswered(
-                    KvAnswer.Failed.unanswered(group, 0, FailureCode.TIMEOUT, false, message)));
+                    KvAnswer.Failed.unanswered(
+                        group, 0, FailureCode.TIMEOUT, /* isWrite= */ false, message)));
     return switch (result) {
       case HistoryReader.Batch batch -> Optional.of(batch);
       case HistoryReader.Compacted compacted ->

@@ -154,7 +154,7 @@ public abstract sealed class Request<T>
   /** Like {@link #getAndTouch(String, Duration)}, for a binary key. */
   public static Request<Optional<StoredValue>> getAndTouch(byte[] key, Duration timeToLive) {
     long ttlMillis = millis(timeToLive);
-    return new GetAndModify(KeyMessages.touch(key, ttlMillis, true), ttlMillis);
+    return new GetAndModify(KeyMessages.touch(key, ttlMillis, /* returnValue= */ true), ttlMillis);
   }
 
   /**
@@ -172,7 +172,7 @@ public abstract sealed class Request<T>
 
   /** Like {@link #getAndDelete(String)}, for a binary key. */
   public static Request<Optional<StoredValue>> getAndDelete(byte[] key) {
-    return new GetAndModify(KeyMessages.delete(key, true), /* ttlMillis= */ -1);
+    return new GetAndModify(KeyMessages.delete(key, /* returnValue= */ true), /* ttlMillis= */ -1);
   }
 
   /**
@@ -202,7 +202,7 @@ public abstract sealed class Request<T>
    * }
    */
   public static Scan scan(String prefix) {
-    return new Scan(KeyInterval.ofPrefix(Utf8.of(prefix)), Scan.MAX_KEYS, false);
+    return new Scan(KeyInterval.ofPrefix(Utf8.of(prefix)), Scan.MAX_KEYS, /* withValues= */ false);
   }
 
   /**
@@ -398,7 +398,7 @@ public abstract sealed class Request<T>
   /** A request that deletes a key. */
   public static final class Delete extends Request<WriteResult> {
     private Delete(byte[] key) {
-      super(KeyMessages.delete(key, false), KeyResults::toWriteResult);
+      super(KeyMessages.delete(key, /* returnValue= */ false), KeyResults::toWriteResult);
     }
 
     /**
@@ -418,7 +418,7 @@ public abstract sealed class Request<T>
   /** Resets a key's time to live. */
   public static final class Touch extends Request<WriteResult> {
     private Touch(byte[] key, long ttlMillis) {
-      super(KeyMessages.touch(key, ttlMillis, false), KeyResults::toWriteResult);
+      super(KeyMessages.touch(key, ttlMillis, /* returnValue= */ false), KeyResults::toWriteResult);
     }
 
     /**
@@ -544,7 +544,7 @@ public abstract sealed class Request<T>
      * }
      */
     public Scan withValues() {
-      return new Scan(range, limit, true);
+      return new Scan(range, limit, /* withValues= */ true);
     }
 
     /**

@@ -76,6 +76,7 @@ public final class ShardedWatch implements AutoCloseable {
    *     client is closed
    */
   public List<Change> next(Duration timeout) {
+    // Throws on the client's own threads, where waiting would deadlock.
     runtime.checkMayBlock();
     long startNanos = System.nanoTime();
     while (true) {
@@ -88,6 +89,7 @@ public final class ShardedWatch implements AutoCloseable {
       boolean inTime = await(current.buffer.whenAvailable(), leftNanos);
       PendingChanges.Batch taken = current.buffer.take();
       position = taken.position();
+      // A loss reason says why some changes can no longer be delivered, such as compaction.
       if (taken.lossReason() != null || taken.ended()) {
         stop();
       } else {

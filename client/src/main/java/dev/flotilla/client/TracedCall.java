@@ -110,6 +110,7 @@ final class TracedCall implements RetryPolicy {
     timer.onRetry();
   }
 
+  /** Returns the span's W3C trace context. Called only when the request is sent to a balancer. */
   @Override
   public @Nullable TraceParent traceParent() {
     forwarded = true;

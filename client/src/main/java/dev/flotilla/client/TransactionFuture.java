@@ -58,7 +58,7 @@ final class TransactionFuture<T> extends CompletableFuture<T> {
     try {
       checkMayBlock.run();
     } catch (IllegalStateException refusal) {
-      if (cancel(false)) {
+      if (cancel(/* mayInterruptIfRunning= */ false)) {
         throw refusal;
       }
       if (!isDone()) {
@@ -90,7 +90,8 @@ final class TransactionFuture<T> extends CompletableFuture<T> {
     synchronized (lock) {
       if (isStopped()) {
         // Nothing was sent, so the failure has no group or term, and cannot have had an effect.
-        return KvAnswer.Failed.unanswered(0, 0, FailureCode.UNAVAILABLE, false, "cancelled");
+        return KvAnswer.Failed.unanswered(
+            0, 0, FailureCode.UNAVAILABLE, /* isWrite= */ false, "cancelled");
       }
       mayHaveCommitted = request.isWrite();
     }

@@ -56,6 +56,8 @@ record TransactionLoop(
       Function<KvRequest, KvAnswer> sender,
       BooleanSupplier stopped) {
     long startNanos = nanoTime.getAsLong();
+    // The scheduler gives a retry exclusive access to its contended keys among this client's
+    // transactions, from awaitRetry() until end().
     TransactionScheduler scheduler = new TransactionScheduler(queue);
     try {
       for (int runs = 1; ; runs++) {
@@ -80,7 +82,7 @@ record TransactionLoop(
         }
         // Let this client's older transactions on the same keys go first.
         scheduler.awaitPermissionToCommit(run, nanosLeft(startNanos));
-        Optional<ByteString> changedKey = run.finish(true);
+        Optional<ByteString> changedKey = run.finish(/* commits= */ true);
         if (changedKey.isEmpty()) {
           return result;
         }
@@ -149,7 +151,7 @@ record TransactionLoop(
    */
   private static Optional<ByteString> validateReads(TransactionRun run, Throwable thrown) {
     try {
-      return run.finish(false);
+      return run.finish(/* commits= */ false);
     } catch (NotAppliedException e) {
       NotAppliedException notValidated =
           new NotAppliedException(e.reason(), String.valueOf(e.getMessage()));

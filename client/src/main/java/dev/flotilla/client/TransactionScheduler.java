@@ -12,20 +12,26 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules one call of {@code transact} among the other transactions of its client, to prevent
- * starvation: the loser of a conflict could otherwise lose to every new transaction. A retry gets
- * exclusive access to its contended keys, and the commits of first attempts wait for the retry.
- * Correctness does not depend on this class.
+ * Schedules one optimistic transaction (a call of {@code FlotillaClient.transact}) among the others
+ * of its client, to prevent starvation: the loser of a conflict could otherwise lose to every new
+ * transaction. A retry gets exclusive access to its contended keys, and the commits of first
+ * attempts wait for the retry. A {@link TransactionRun} is one attempt. Correctness does not depend
+ * on this class.
  */
 final class TransactionScheduler {
   private static final AtomicLong ARRIVALS = new AtomicLong();
 
+  /**
+   * The client's local table of shared and exclusive key locks, which serves older transactions
+   * first.
+   */
   private final AttemptQueue queue;
+
   private final long arrivalOrder = ARRIVALS.incrementAndGet();
 
   /**
-   * The keys that have caused conflicts. A retry takes exclusive access to a key that it only reads
-   * just if the key is among these, so that readers do not wait for each other.
+   * The keys that have caused conflicts. Of the keys that a retry reads without writing, only these
+   * are locked, so that readers do not wait for each other.
    */
   private final Set<ByteString> changedKeys = new LinkedHashSet<>();
 

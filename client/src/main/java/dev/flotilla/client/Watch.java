@@ -41,7 +41,7 @@ public final class Watch {
     this.keys = keys;
     // A cursor has the next revision, the Raft log index seen so far, and whether the watch has
     // caught up.
-    this.cursor = new Cursor(revision, 0, false);
+    this.cursor = new Cursor(revision, 0, /* upToDate= */ false);
   }
 
   /**

@@ -29,7 +29,9 @@ public final class RouterGroupCalls implements GroupCalls {
   @Override
   public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
     // True declares that the response may be large.
-    return send(new RawRequest.Query(group, query, Consistency.LINEARIZABLE, true), timeoutNanos);
+    return send(
+        new RawRequest.Query(group, query, Consistency.LINEARIZABLE, /* large= */ true),
+        timeoutNanos);
   }
 
   /** Returns the round-trip time to the farthest node, or 0 within one data centre. */

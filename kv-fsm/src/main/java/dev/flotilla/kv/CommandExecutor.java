@@ -78,7 +78,11 @@ final class CommandExecutor {
   private final PrimarySteps primarySteps;
   private final IntentSteps intentSteps;
   private final RecordStore records;
+
+  /** Applies the steps of slot migrations. */
   private final MoveExecutor slotMoves;
+
+  /** Applies the commands of storage quotas, which set their rules, count keys and evict keys. */
   private final QuotaSteps quotas;
 
   /**
@@ -135,7 +139,7 @@ final class CommandExecutor {
       throw new IllegalStateException("the log holds a command of a later version; upgrade");
     }
     useFingerprints = false;
-    migrated.getCommandsList().forEach(command -> execute(command, false));
+    migrated.getCommandsList().forEach(command -> execute(command, /* fromClient= */ false));
     useFingerprints = true;
     return withEpoch(Status.STATUS_OK);
   }
@@ -222,8 +226,13 @@ final class CommandExecutor {
               ? executeOnce(
                   command,
                   accepted.slot(),
-                  () -> keyValues.execute(operation, command, accepted.slot(), false).encode())
-              : keyValues.execute(operation, command, accepted.slot(), false).toProto();
+                  () ->
+                      keyValues
+                          .execute(operation, command, accepted.slot(), /* isNew= */ false)
+                          .encode())
+              : keyValues
+                  .execute(operation, command, accepted.slot(), /* isNew= */ false)
+                  .toProto();
     };
   }
 

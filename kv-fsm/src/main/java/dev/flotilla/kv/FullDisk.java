@@ -27,8 +27,8 @@ final class FullDisk {
             || command.hasForget()
             || command.hasAbort()
             || isTransactionStepWithOnly(command, FullDisk::storesNothing)
-            // Migration and quota commands are other message types, which parse as a Command
-            // without an operation.
+            // The commands that migrate slots, and those that manage storage quotas and evict keys,
+            // are other message types, which parse as a Command without an operation.
             || (command.getOpCase() == Command.OpCase.OP_NOT_SET
                 && (MoveExecutor.freesSpace(bytes) || QuotaSteps.parse(bytes) != null)));
   }

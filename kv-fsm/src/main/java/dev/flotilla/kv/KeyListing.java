@@ -221,6 +221,10 @@ final class KeyListing {
         .collect(Collectors.toSet());
   }
 
+  /**
+   * Returns whether the page lies within one of Redis's numbered databases, and that database's
+   * count of due (expired but still stored) keys is known to be 0.
+   */
   private boolean hasNoExpiredKeysInPage() {
     byte[] first = KeyCodec.dataKey(names.getFirst());
     byte[] last = KeyCodec.dataKey(names.getLast());

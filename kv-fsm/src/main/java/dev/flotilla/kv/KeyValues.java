@@ -46,6 +46,7 @@ final class KeyValues implements TxnGroup {
         new KeyState(
             isNew ? null : records.data(key), state.revision(slot) + 1, state.clockMillis());
     Evaluation evaluation = operation.evaluate(command, before);
+    // The exhausted quota that covers the key, or null if there is none or the write is exempt.
     QuotaRule fullQuota = state.quotas().fullQuotaFor(command, key);
     if (fullQuota != null && addsBytes(key, before, evaluation.write())) {
       state.quotas().countRefusals(fullQuota.getPrefix(), 1);
@@ -69,7 +70,7 @@ final class KeyValues implements TxnGroup {
     KeyOperation operation = Objects.requireNonNull(KeyOperations.of(delete));
     return state
         .watchHistory()
-        .runAsEviction(() -> execute(operation, delete, slot, false))
+        .runAsEviction(() -> execute(operation, delete, slot, /* isNew= */ false))
         .toProto();
   }
 
@@ -124,6 +125,10 @@ final class KeyValues implements TxnGroup {
     return state.serves(slot);
   }
 
+  /**
+   * Returns the rejection for a slot that this group does not serve. The epoch is the version of
+   * the group's slot assignment.
+   */
   @Override
   public CommandResult notServedResult(int slot) {
     return CommandResult.newBuilder()
@@ -144,6 +149,7 @@ final class KeyValues implements TxnGroup {
     state.raiseRevision(slot, 0);
   }
 
+  /** Counts a client request in the load statistics of the group and the slot. */
   @Override
   public void countRequest(int slot) {
     state.countRequest(slot);

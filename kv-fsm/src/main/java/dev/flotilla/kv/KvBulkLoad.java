@@ -110,6 +110,7 @@ public final class KvBulkLoad implements AutoCloseable {
       index.drain(group, writer::put);
     }
     writer.finish();
+    // Store the group's slots, settings and initial log position.
     restore.finish(state);
   }
 

@@ -107,11 +107,11 @@ public record KvRestore(
   }
 
   /**
-   * Applies the locked writes of the transactions that had committed at the backup's consistent
-   * cut, drops all other locks and all decisions, and fences off transaction attempts that began
-   * earlier. Call this method after {@link #build} or {@link #reuse}, and only if the cluster's
-   * feature level (the cluster-wide format version) is at least that of release 0.4, which
-   * introduced two-phase commits.
+   * Applies the locked writes of the transactions that had committed at the backup's consistent cut
+   * (one log position per group), drops all other locks and all decisions, and fences off
+   * transaction attempts that began earlier. Call this method after {@link #build} or {@link
+   * #reuse}, and only if the cluster's feature level (the cluster-wide format version) is at least
+   * that of release 0.4, which introduced two-phase commits.
    */
   public ResolvedLocks endTransactions(KvEngine engine, CutDecisions cut) {
     KvState state = new KvState(engine, 0);
@@ -182,6 +182,7 @@ public record KvRestore(
     RecordKind kind = RecordKind.of(key);
     state.adjustCounts(kind.countedKeys(), kind.countedBytes(key, value));
     if (value instanceof DataRecord record) {
+      // Count the new key in the statistics of its numbered Redis database, if it belongs to one.
       state.databaseCounters().beforeReplace(key, null, record);
     }
     kind.forEachIndexKey(key, value, indexKey -> index.accept(indexKey, EMPTY));

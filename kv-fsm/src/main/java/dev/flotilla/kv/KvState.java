@@ -178,11 +178,12 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   /**
-   * Creates the store through which records are read and changed. Call this method once, and keep
-   * the store.
+   * Creates the store through which records are read and changed. The store updates the counters
+   * and indexes on each change, and reports expired keys to watches. Call this method once, and
+   * keep the store.
    */
   RecordStore openRecords(ExpiryIndex expiry) {
-    // Due keys have expired but are still stored.
+    // The databases' counters also track the keys that have expired but are still stored ("due").
     expiry.setListener(databaseCounters.dueKeyCounter());
     SessionTable table = new SessionTable(this, expiry, () -> slotTable.settings());
     return new RecordStore(
@@ -328,6 +329,9 @@ final class KvState extends MovableState implements QuotaGroup {
     return requests + slotSampler.cachedReads();
   }
 
+  /**
+   * Encodes the state that belongs to no key, for the hash by which replicas compare their states.
+   */
   @Override
   protected byte[] groupMetadataRecord() {
     // Empty sections are omitted, so that a group that has never had a move or a quota has the same

@@ -77,7 +77,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final QueryExecutor queries;
   private final MoveQueries moveQueries;
   private final InvalidationLogQueries rollCalls;
+
+  /**
+   * Executes the commands and queries of storage quotas (limits on the bytes under a key prefix).
+   */
   private final QuotaSteps quotas;
+
   private final SlotSampler sampler;
   private volatile KvStats stats;
 
@@ -151,14 +156,16 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
-    // Skip the large records whose metadata is also stored separately, as a summary that can be
-    // read without the value.
+    // Returns the keys to prefetch for these entries. A large record is left out if it has a
+    // summary, a separate copy of its metadata that can be read without the value.
     return state().summaries().withoutSummary(LikelyReads.of(entries));
   }
 
   @Override
   protected void beginEntry(CommittedEntry entry) {
     state().watchHistory().begin(entry.index());
+    // Records whose expiry sweep() has deferred return to the expiry index once their slots have
+    // stopped migrating.
     state().deferredExpiry().reinsert(expiry());
     // A removed collection's parts (sub-records) are deleted gradually, a limited number per log
     // entry. Start this entry's count.
@@ -232,7 +239,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected byte[] executeQuery(byte[] query, long groupMillis) {
-    return queries.execute(query, false, groupMillis).toByteArray();
+    return queries.execute(query, /* fromNode= */ false, groupMillis).toByteArray();
   }
 
   /**
@@ -245,7 +252,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     checkUsable();
     MoveQuery move = Messages.parse(MoveQuery.parser(), query);
     return move == null || move.getOpCase() == MoveQuery.OpCase.OP_NOT_SET
-        ? queries.execute(query, true, groupMillis).toByteArray()
+        ? queries.execute(query, /* fromNode= */ true, groupMillis).toByteArray()
         : moveQueries.execute(move, groupMillis).toByteArray();
   }
 
@@ -266,7 +273,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected void onStateChanged() {
+    // Make the keys that have just changed visible to roll calls.
     state().invalidationLog().publish(applied().index());
+    // If the key counts of Redis's numbered databases are missing, continue the scan that rebuilds
+    // them.
     state().databaseCounters().afterCommit();
     stats = state().stats();
   }
@@ -315,6 +325,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (quotaScanStep != null) {
       return Optional.of(new Wake(0, quotaScanStep));
     }
+    // The tick for the earliest expiry, if any.
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
     // Background expiry needs the feature level (the cluster-wide version) of release 0.6.
     return hasBackgroundExpiry() || options.featureLevel().getAsInt() < Levels.V0_6

@@ -18,7 +18,8 @@ import java.util.function.IntConsumer;
  */
 final class OwnedSlots {
   /** The table of a group that has not received its first assignment. */
-  static final OwnedSlots NONE = new OwnedSlots(0, KvSettings.DEFAULT, new BitSet(), false);
+  static final OwnedSlots NONE =
+      new OwnedSlots(0, KvSettings.DEFAULT, new BitSet(), /* backgroundExpiry= */ false);
 
   private static final int OWNED = 1;
 
@@ -55,7 +56,7 @@ final class OwnedSlots {
       }
       owned.set(range.from(), range.to());
     }
-    return new OwnedSlots(epoch, settings, owned, false);
+    return new OwnedSlots(epoch, settings, owned, /* backgroundExpiry= */ false);
   }
 
   long epoch() {
@@ -80,7 +81,7 @@ final class OwnedSlots {
   }
 
   OwnedSlots withBackgroundExpiry() {
-    return new OwnedSlots(epoch, settings, owned, true);
+    return new OwnedSlots(epoch, settings, owned, /* backgroundExpiry= */ true);
   }
 
   boolean owns(int slot) {

@@ -45,6 +45,10 @@ final class QueryExecutor {
   /** Executes the requests about storage quotas on key prefixes. */
   private final QuotaSteps quotas;
 
+  /**
+   * Answers the queries behind Redis's DBSIZE and INFO, from stored counts of the keys in each
+   * numbered Redis database.
+   */
   private final CountQueries counts;
 
   QueryExecutor(
@@ -101,6 +105,7 @@ final class QueryExecutor {
       case UNFINISHED ->
           transactions.listUnfinished(
               query.getUnfinished(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
+      // One page of a scan that sums the stored bytes by key prefix, and finds the largest keys.
       case SIZES -> new KeySizes(engine, state, query.getSizes(), nowMillis).run();
       case COUNT ->
           counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));

@@ -85,6 +85,7 @@ final class SlotListing {
     return result.setNextKey(done.concat(resumeKey)).build();
   }
 
+  /** Returns, by slot, a lock or intent in the key range that keeps the slot from being listed. */
   private Map<Integer, KeyLock> locksBySlot() {
     Map<Integer, KeyLock> locks = new LinkedHashMap<>();
     for (KeyLock lock : state.locks().locksFrom(range.start())) {

@@ -73,8 +73,11 @@ public record StateAudit(
         .forEach((key, decision) ->
             sums.actualIndexHash += StateDigest.change(key, null, decision.bytes()));
     engine.scan(EMPTY, sums::visit);
+    // Add the index of the Redis hashes that have expiring fields.
     sums.actualIndexHash += state.fieldExpiryIndex().digest();
-    // Each of these checks adds its number of mismatches, which makes the hashes differ.
+    // Check the key counts of Redis's numbered databases, the large records' summaries and the
+    // storage quotas' usage. Each check adds its number of mismatches, which makes the hashes
+    // differ.
     sums.expectedIndexHash += state.databaseCounters().audit().size();
     sums.expectedIndexHash += state.summaries().countMismatches();
     sums.expectedIndexHash += QuotaAudit.findMismatches(engine, state.quotas(), state).size();

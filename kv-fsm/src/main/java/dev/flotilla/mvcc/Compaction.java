@@ -57,7 +57,10 @@ final class Compaction {
     }
   }
 
-  /** Deletes the next batch of compacted history. */
+  /**
+   * Deletes the next batch of compacted history, starting where the previous batch ended ({@code
+   * removedRevision} and {@code removedOffset}).
+   */
   void removeNextBatch() {
     if (!state.hasHistoryToRemove()) {
       return;

@@ -112,11 +112,11 @@ final class EventReader {
             .setType(Event.EventType.DELETE)
             .setKv(KeyValue.newBuilder().setKey(change.key()).setModRevision(change.revision()));
       } else {
-        event.setKv(store.writtenBy(change).toProto(change.key(), true));
+        event.setKv(store.writtenBy(change).toProto(change.key(), /* withValue= */ true));
       }
       VersionedValue replaced = query.getPrevKv() ? store.replacedBy(change) : null;
       if (replaced != null) {
-        event.setPrevKv(replaced.toProto(change.key(), true));
+        event.setPrevKv(replaced.toProto(change.key(), /* withValue= */ true));
       }
       return event.build();
     }

@@ -149,7 +149,8 @@ final class LeaseTable {
     long now = state.clockMillis();
     long endsAt = expiresAtMillis(ttlSeconds, now);
     expiry.add(endsAt, key);
-    state.replace(key, null, new Lease(ttlSeconds, now, endsAt, false, owner).encode());
+    state.replace(
+        key, null, new Lease(ttlSeconds, now, endsAt, /* ended= */ false, owner).encode());
     return new Granted(id, ttlSeconds);
   }
 
@@ -180,7 +181,11 @@ final class LeaseTable {
     }
     Lease renewed =
         new Lease(
-            lease.ttlSeconds(), state.clockMillis(), lease.indexedAtMillis(), false, lease.owner());
+            lease.ttlSeconds(),
+            state.clockMillis(),
+            lease.indexedAtMillis(),
+            /* ended= */ false,
+            lease.owner());
     state.replace(MvccKeys.lease(id), lease.encode(), renewed.encode());
     return lease.ttlSeconds();
   }
@@ -212,7 +217,8 @@ final class LeaseTable {
     }
     expiry.add(endsAt, due.recordKey());
     Lease rescheduled =
-        new Lease(lease.ttlSeconds(), lease.renewedAtMillis(), endsAt, false, lease.owner());
+        new Lease(
+            lease.ttlSeconds(), lease.renewedAtMillis(), endsAt, /* ended= */ false, lease.owner());
     state.replace(due.recordKey(), record, rescheduled.encode());
     return 0;
   }
@@ -253,12 +259,19 @@ final class LeaseTable {
     }
     Lease endedLease =
         new Lease(
-            lease.ttlSeconds(), lease.renewedAtMillis(), state.clockMillis(), true, lease.owner());
+            lease.ttlSeconds(),
+            lease.renewedAtMillis(),
+            state.clockMillis(),
+            /* ended= */ true,
+            lease.owner());
     state.replace(key, lease.encode(), done ? null : endedLease.encode());
     return deleted;
   }
 
-  /** Returns up to {@code limit} of the lease's keys in order, starting at {@code from}. */
+  /**
+   * Returns up to {@code limit} of the lease's keys in order, starting at {@code from}. An
+   * attachment is the index record that links a lease to one of its keys.
+   */
   private List<ByteString> keys(long id, ByteString from, int limit) {
 
     List<ByteString> keys = new ArrayList<>();

@@ -41,6 +41,7 @@ public record MvccAudit(long stateHash, long keyspaceHash, long keys, long keyBy
           }
           return true;
         });
+    // The state hash combines the digest with the store's clock and metadata.
     return new MvccAudit(state.stateHash(sums[0]), sums[1], sums[2], sums[3]);
   }
 }

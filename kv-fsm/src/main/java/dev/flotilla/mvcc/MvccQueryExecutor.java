@@ -113,6 +113,6 @@ final class MvccQueryExecutor {
       throw new RefusedException(Status.STATUS_INVALID, "a query cannot write");
     }
     // The second argument affects only deletes, which a query cannot contain.
-    return transactions.execute(txn, false);
+    return transactions.execute(txn, /* mayDefer= */ false);
   }
 }

@@ -53,6 +53,7 @@ final class MvccState extends ReplicatedState {
   MvccState(KvEngine engine) {
     super(engine);
     load();
+    // Include this metadata in each batch of writes to the storage engine.
     beforeCommit(() -> stagedWrites().put(MvccKeys.STORE, groupMetadataRecord()));
   }
 
@@ -117,8 +118,8 @@ final class MvccState extends ReplicatedState {
   }
 
   /**
-   * Returns the values that a large delete has left in place, for later log entries to move to the
-   * history.
+   * Returns the tracker of deleted values that have yet to move to the MVCC history. A large delete
+   * leaves that work to later log entries, so as not to stall the group.
    */
   DeferredDeletes deferredDeletes() {
     return deferredDeletes;

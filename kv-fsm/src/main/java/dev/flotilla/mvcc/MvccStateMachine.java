@@ -28,8 +28,9 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
   public static final int SCANNED_PREFIX = MvccKeys.LEASE_KEY;
 
   /**
-   * The command that advances the replicated clock (the latest timestamp of any applied entry), by
-   * which leases and client sessions expire. The array is shared, and must not be modified.
+   * A tick: the command that advances the replicated clock (the latest timestamp of any applied
+   * entry), by which leases and client sessions expire. The array is shared, and must not be
+   * modified.
    */
   private static final byte[] TICK = encode(Tick.newBuilder());
 

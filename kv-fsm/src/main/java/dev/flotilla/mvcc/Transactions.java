@@ -82,6 +82,7 @@ final class Transactions {
 
     TxnResponse run(TxnRequest txn) {
       evaluateComparisons(txn);
+      // All writes of the transaction share one new revision, which the first write allocates.
       state.beginRevision();
       return execute(txn);
     }
@@ -194,7 +195,7 @@ final class Transactions {
       PutResponse.Builder response = PutResponse.newBuilder().setHeader(header());
       if (put.getPrevKv() && before != null) {
         spend(budget, before.valueBytes());
-        response.setPrevKv(before.toProto(key, true));
+        response.setPrevKv(before.toProto(key, /* withValue= */ true));
       }
       return response.build();
     }
@@ -234,7 +235,7 @@ final class Transactions {
             found.value(),
             mayDefer && deletedBytes > VersionedStore.DEFER_THRESHOLD_BYTES);
         if (returnPrevious) {
-          response.addPrevKvs(found.value().toProto(found.key(), true));
+          response.addPrevKvs(found.value().toProto(found.key(), /* withValue= */ true));
         }
       }
       response.setDeleted(response.getDeleted() + chunk.size());

@@ -108,7 +108,7 @@ final class VersionedStore {
     if (defer && before.valueBytes() >= MIN_DEFERRED_BYTES) {
       state.addToKeyspaceHash(StateDigest.change(MvccKeys.current(key), before.bytes(), null));
       state.deferredDeletes().add(key, state.revision(), offset);
-      addEvent(key, true, offset);
+      addEvent(key, /* delete= */ true, offset);
     } else {
       applyChange(key, before, null, offset);
     }
@@ -137,6 +137,7 @@ final class VersionedStore {
     state.replace(MvccKeys.event(state.revision(), offset), null, event);
   }
 
+  /** Updates the index of each lease's keys, given the key's old and new lease id (0 for none). */
   private void updateLeaseAttachment(ByteString key, long before, long after) {
     if (before == after) {
       return;

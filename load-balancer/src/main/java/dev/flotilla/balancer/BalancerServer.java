@@ -194,10 +194,12 @@ public final class BalancerServer implements AutoCloseable {
     // Discover the leaders and open the streams before the first request arrives.
     router.warmUp();
     MetaLayout.follow(router, environment).ifPresent(follower -> closers.push(follower::close));
+    // The seeds are the addresses of all known nodes. Also poll the nodes for the layout, because
+    // the metadata group may be down or have moved.
     List<String> seeds = options.seeds();
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
     // With true, status requests identify this process to the nodes as a balancer.
-    GrpcClusterAdmin admin = new GrpcClusterAdmin(network, true);
+    GrpcClusterAdmin admin = new GrpcClusterAdmin(network, /* balancer= */ true);
     closers.push(admin::close);
     // Heartbeats detect which nodes this balancer cannot reach. The reachable nodes pass that list
     // on to the cluster's failure detector.
@@ -223,7 +225,8 @@ public final class BalancerServer implements AutoCloseable {
             .orElse(null);
     ClusterLoad loadCollector = createLoadCollector(router, meta, network, closers);
     LoadMetrics.register(loadCollector, router::layout, registry.getPrometheusRegistry());
-    // Polls the nodes' status, and streams it to dashboards.
+    // Polls the nodes' status, and streams it to dashboards together with this balancer's request
+    // rates and latencies.
     ClusterWatch clusterWatch =
         new ClusterWatch(
             router,
@@ -321,6 +324,7 @@ public final class BalancerServer implements AutoCloseable {
       Optional<BalancerList> balancers =
           BalancerList.join(cluster.groups(), router, environment, etcd.group(), etcd.clientUrl());
       balancers.ifPresent(list -> closers.push(list::close));
+      // RoutedCluster gives etcd's API access to the cluster's status, members and checkpoints.
       EtcdServices services =
           new EtcdServices(
               router,
@@ -340,6 +344,8 @@ public final class BalancerServer implements AutoCloseable {
       closers.push(services::close);
     }
     if (options.redis() != null) {
+      // The services that the Redis port uses. Its client ids start at a random number, so that
+      // they are unlikely to match another balancer's.
       RedisHost host =
           new RedisHost(
               router,
@@ -359,6 +365,7 @@ public final class BalancerServer implements AutoCloseable {
     // wait for their open streams.
     closers.push(clusterWatch::close);
     closers.push(changeFeeds::close);
+    // Starts this balancer's registration. On shutdown, it deregisters before the ports close.
     if (membership != null) {
       closers.push(
           MemberLifecycle.start(membership, clusterWatch, registry.getPrometheusRegistry())::close);
@@ -468,7 +475,8 @@ public final class BalancerServer implements AutoCloseable {
 
   /** Creates a poller of the nodes' status that requests no hashes of the replicas' states. */
   private static ClusterMonitor createMonitor(GrpcClusterAdmin admin) {
-    return new ClusterMonitor(admin, System::currentTimeMillis, STATUS_TIMEOUT, false);
+    return new ClusterMonitor(
+        admin, System::currentTimeMillis, STATUS_TIMEOUT, /* includeStateHash= */ false);
   }
 
   private static void registerVersion(PrometheusMeterRegistry registry, String version) {

@@ -15,7 +15,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Manages a balancer's membership: its lease-based registration in the metadata group, through
  * which the balancers also elect a master for each Redis Sentinel name. Starts the membership,
- * exposes it in the status and the metrics, and deregisters before the ports close.
+ * exposes it in the status and the metrics, and deregisters before the ports close. The {@link
+ * ClusterWatch} publishes that status, and events, to the dashboard.
  */
 final class MemberLifecycle implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(MemberLifecycle.class);
@@ -68,8 +69,9 @@ final class MemberLifecycle implements AutoCloseable {
   }
 
   /**
-   * Deregisters this balancer. If it was a Sentinel master, waits briefly so that the other
-   * Sentinels know the new master before this balancer's clients are disconnected.
+   * Deregisters this balancer. If it was a Sentinel master, which the result of {@code leave()}
+   * reports, waits briefly so that the other Sentinels know the new master before this balancer's
+   * clients are disconnected.
    */
   @Override
   public void close() {

@@ -70,6 +70,7 @@ public final class RaftNode implements AutoCloseable {
   /**
    * Recovers and starts the node and its transport.
    *
+   * @param fatal called once if the node fails and cannot continue
    * @throws dev.flotilla.raft.log.LogDamagedException when the log may have lost durable data and
    *     no other node can repair it
    */

@@ -33,7 +33,8 @@ public record ReplicaSpec(
 
   /** Returns a copy with which the node only joins the group, even if it was an initial member. */
   public ReplicaSpec asJoining() {
-    return new ReplicaSpec(group, name, Membership.EMPTY, false, maxCommandBytes, stateMachine);
+    return new ReplicaSpec(
+        group, name, Membership.EMPTY, /* isNew= */ false, maxCommandBytes, stateMachine);
   }
 
   /**

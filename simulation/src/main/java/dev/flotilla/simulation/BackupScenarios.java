@@ -55,6 +55,7 @@ public final class BackupScenarios {
     }
     Topology topology = new Topology(nodes, membersByGroup, 1 + random.nextInt(2));
     int chaosMillis = 6_000 + random.nextInt(4_000);
+    // These faults always include adding or removing a group, which makes slots migrate.
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, Scenarios.FIRST_FAULT_MILLIS, chaosMillis)
             .generateForControlPlane(profile.faults);

@@ -40,12 +40,13 @@ final class CacheScenarios {
         at < base.faultsEndMillis();
         at += MAX_PAUSE_MILLIS + random.nextInt(MAX_MILLIS_BETWEEN_PAUSES)) {
       int millis = 20 + random.nextInt(MAX_PAUSE_MILLIS);
-      // The last argument selects the balancer.
+      // The last three arguments are the fault's node, its group, and the balancer to suspend.
       faults.add(new Fault(Fault.Kind.BALANCER_PAUSE, at, millis, 0, 1, random.nextInt(2)));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
-    // Add the two balancers and their clients. Nodes reject writes when their free disk space falls
-    // below a reserve, which the argument true would enlarge.
-    return TxnScenarios.withClients(Scenario.Feature.CACHES, base.withFaults(faults), false);
+    // Add the two balancers and their clients, without changing the nodes' disk reserve (the free
+    // space below which they reject writes).
+    return TxnScenarios.withClients(
+        Scenario.Feature.CACHES, base.withFaults(faults), /* largeReserve= */ false);
   }
 }

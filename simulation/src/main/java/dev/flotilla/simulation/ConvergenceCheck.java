@@ -17,6 +17,8 @@ import org.jspecify.annotations.Nullable;
  * Checks that a simulated cluster has converged after all faults have ended.
  *
  * @param world the simulated cluster, whose hosts are its nodes
+ * @param workload the simulated clients, whose pending work is their unfinished transactions and
+ *     cleanup
  */
 record ConvergenceCheck(World world, Workload workload, @Nullable SimulatedControlPlane control) {
   /**

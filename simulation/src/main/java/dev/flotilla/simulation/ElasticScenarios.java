@@ -80,6 +80,7 @@ final class ElasticScenarios {
       }
       membersByGroup.put(group, members);
     }
+    // The last argument is the number of balancers.
     return new Topology(nodes, membersByGroup, 1 + random.nextInt(2));
   }
 

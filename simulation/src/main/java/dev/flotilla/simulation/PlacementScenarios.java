@@ -63,7 +63,14 @@ public final class PlacementScenarios {
     // A random delay and jitter in nanoseconds, no message faults, and in-order delivery.
     LinkConditions links =
         new LinkConditions(
-            50_000L << random.nextInt(5), 50_000L << random.nextInt(6), 0, 0, 0, 0, 0, true);
+            50_000L << random.nextInt(5),
+            50_000L << random.nextInt(6),
+            0,
+            0,
+            0,
+            0,
+            0,
+            /* ordered= */ true);
     return new Scenario(
         seed,
         Scenario.Store.KV_AND_MVCC,

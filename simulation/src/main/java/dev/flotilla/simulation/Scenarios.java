@@ -92,6 +92,7 @@ public final class Scenarios {
     SplittableRandom random = new SplittableRandom(seed);
     Topology topology = topologies.apply(random.split());
     LinkConditions links = links(random.split(), profile);
+    // The time at which the faults end.
     int chaosMillis = 6_000 + random.nextInt(14_000);
     List<Fault> faults =
         new FaultPlanner(random.split(), topology, FIRST_FAULT_MILLIS, chaosMillis)
@@ -129,6 +130,7 @@ public final class Scenarios {
       }
       membersByGroup.put(group, members);
     }
+    // The last argument is the number of balancers.
     return new Topology(nodes, membersByGroup, 1 + random.nextInt(2));
   }
 
@@ -227,10 +229,10 @@ public final class Scenarios {
    */
   public enum Profile {
     /** Swarm testing of the sharded store: each run enables a random subset of the fault kinds. */
-    SWARM(Store.KV, EnumSet.allOf(Fault.Kind.class), true),
+    SWARM(Store.KV, EnumSet.allOf(Fault.Kind.class), /* unreliableLinks= */ true),
     /** The sharded store without faults, on a reliable network. */
-    CALM(Store.KV, EnumSet.noneOf(Fault.Kind.class), false),
-    MVCC(Store.MVCC, EnumSet.allOf(Fault.Kind.class), true),
+    CALM(Store.KV, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ false),
+    MVCC(Store.MVCC, EnumSet.allOf(Fault.Kind.class), /* unreliableLinks= */ true),
 
     /**
      * Groups are added and removed, so slots migrate. Membership changes only by draining a node.
@@ -240,51 +242,51 @@ public final class Scenarios {
     ELASTIC(
         Store.KV_AND_MVCC,
         kinds(Fault.Kind.KILL, Fault.Kind.SATURATED_SLOT, Fault.Kind.MEMBERS, Fault.Kind.WALL_JUMP),
-        true),
+        /* unreliableLinks= */ true),
     /**
      * Health monitoring and automatic placement of replicas and leaders. Wall clocks agree, because
      * the checks rely on the timestamps that the control plane gives its decisions. Slots migrate
      * only to balance data sizes.
      */
-    PLACEMENT(Store.KV_AND_MVCC, placementFaults(), true),
+    PLACEMENT(Store.KV_AND_MVCC, placementFaults(), /* unreliableLinks= */ true),
     /**
      * Backups during slot migrations. Faults set some nodes' wall clocks ahead for good, and with
      * them the timestamps in their groups' logs. Replicas are not relocated, because they would
      * carry those timestamps to other nodes.
      */
-    BACKUP(Store.KV_AND_MVCC, backupFaults(), true),
+    BACKUP(Store.KV_AND_MVCC, backupFaults(), /* unreliableLinks= */ true),
     /** Like {@link #ELASTIC}, with batched writes. */
-    BATCHES(Store.KV_AND_MVCC, ELASTIC.faults, true),
+    BATCHES(Store.KV_AND_MVCC, ELASTIC.faults, /* unreliableLinks= */ true),
     /** Like {@link #ELASTIC}, {@link #BATCHES} or {@link #BACKUP}, with transactions. */
-    TRANSACTIONS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
+    TRANSACTIONS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ true),
     /** Like {@link #TRANSACTIONS}, but the transactions come from Redis commands. */
-    REDIS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
+    REDIS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ true),
     /**
      * Like {@link #REDIS}, but many commands use the two-phase locking protocol for large
      * transactions.
      */
-    LARGE(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
+    LARGE(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ true),
     /**
      * Like {@link #REDIS} or {@link #TRANSACTIONS}, with storage quotas that track usage, reject
      * writes and evict keys.
      */
-    QUOTAS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
+    QUOTAS(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ true),
     /**
      * Like {@link #SWARM}, {@link #ELASTIC}, {@link #TRANSACTIONS} or {@link #REDIS}, with two
      * balancers that cache reads.
      */
-    CACHES(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), true),
+    CACHES(Store.KV_AND_MVCC, EnumSet.noneOf(Fault.Kind.class), /* unreliableLinks= */ true),
     /**
      * Like {@link #SWARM}, but a node applies the entries of different groups in parallel. One seed
      * in eight is based on {@link #ELASTIC} instead, and one in eight has many groups.
      */
-    PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), true),
+    PARALLEL(Store.KV, EnumSet.allOf(Fault.Kind.class), /* unreliableLinks= */ true),
 
     /**
      * Distant sites (data centers) that are partitioned, slowed and destroyed during transactions
      * and slot migrations.
      */
-    SITES(Store.KV_AND_MVCC, siteFaults(), false);
+    SITES(Store.KV_AND_MVCC, siteFaults(), /* unreliableLinks= */ false);
 
     private final Store store;
     final Set<Fault.Kind> faults;

@@ -158,6 +158,7 @@ public final class Simulation {
       if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
         world.setRequestFilter(txnFaults);
+        // Make slot migrations finish while the clients are still active.
         control.speedUpMoves();
       }
       this.backups =
@@ -165,6 +166,7 @@ public final class Simulation {
               ? new SimulatedBackups(world, control, metaChecker, transactions, redis)
               : null;
       controlFaults =
+          // One of the faults floods a migrating slot with writes.
           new ControlFaults(world, control, elastic::saturateMigratingSlot, backups, txnFaults);
     } else {
       this.control = null;
@@ -180,6 +182,10 @@ public final class Simulation {
     return metaChecker.isRemoved(group);
   }
 
+  /**
+   * Returns the checker of the commands that a group applies. With backups, the applied entries are
+   * also recorded, so that restores can be checked against them.
+   */
   private CommandChecker checker(int group) {
     CommandChecker checker = workload.checker(group);
     return backups == null ? checker : backups.withRecording(group, checker);
@@ -225,6 +231,7 @@ public final class Simulation {
       // This client makes numbered writes, of which every restored backup must contain a gapless
       // prefix.
       time.at(CLIENTS_START_NANOS, backups.sequentialWriter()::start);
+      // Alternates between running the backup process's tasks and running the cluster.
       backups.runUntil(chaosNanos, this::runUntil);
     }
     runUntil(chaosNanos);

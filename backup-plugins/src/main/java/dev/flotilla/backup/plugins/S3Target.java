@@ -72,7 +72,7 @@ final class S3Target implements Target {
     try {
       return new S3Target(new S3Clients(settings, readTimeout), settings);
     } catch (SdkException | IllegalArgumentException e) {
-      throw S3Failures.of(e, false);
+      throw S3Failures.of(e, /* hasResponded= */ false);
     }
   }
 

@@ -26,10 +26,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Reads and verifies the backups and archived Raft logs in a target (backup storage location),
- * without modifying it. The target has one directory per generation (a timeline of the cluster;
- * each restore starts a new one). A restore normally ends at a cut, which is one log position per
- * group, all taken at the same instant. Storage failures are reported as an {@link
- * ArchiveException} that names the object.
+ * without modifying it. The target has one directory per generation, which is the cluster's history
+ * between two restores. Storage failures are reported as an {@link ArchiveException} that names the
+ * object.
+ *
+ * <p>A restore point is a backup plus the segments (objects with later log entries) to replay on
+ * top of it. It normally ends at a cut, which is one log position per group, all taken at the same
+ * instant.
  */
 public final class Archive {
   /**

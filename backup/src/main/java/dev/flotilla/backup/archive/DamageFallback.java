@@ -19,7 +19,9 @@ import java.util.stream.Stream;
  * Lets a restore fall back to an earlier backup when objects are damaged. An earlier backup of the
  * same chain (gap-free run of archived log) reaches the same cut (consistent set of log positions)
  * by replaying more log. Any other restore point would lose writes, so it is only recommended in
- * the error message. Damage is tracked per {@link Generation} (timeline of the cluster).
+ * the error message. Damage is tracked per {@link Generation} (the backups and log segments stored
+ * between two restores of the cluster), whose {@code intact()} view omits those known to be
+ * damaged.
  */
 public final class DamageFallback {
   /**

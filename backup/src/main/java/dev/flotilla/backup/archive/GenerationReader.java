@@ -51,7 +51,8 @@ final class GenerationReader {
     if (stored.isNumbered() && hasHoleBeyond(inventory, chains(objects))) {
       // A segment is missing from the listing. A numbered inventory is not rewritten for every
       // segment, so it cannot show whether the hole is real. But segments are stored in order, so a
-      // second listing must include every predecessor of a segment in the first.
+      // second listing must include every predecessor of a segment in the first. So raise each
+      // chain's last required segment to the last one listed, and list again.
       Inventory.Builder extended = inventory.toBuilder();
       chains(objects)
           .forEach((chain, log) -> StoredInventory.extend(extended, chain, log.lastSequence()));

@@ -17,7 +17,7 @@ import java.util.Set;
 /**
  * Verifies the backups of one generation by reading their objects from the backup storage ({@link
  * Archive}), and accumulates the damage found. A generation is the cluster's history between two
- * restores. No object is read twice.
+ * restores. A backup's objects are not read again once found intact.
  */
 public final class IntegrityChecker {
   private interface Read {

@@ -14,14 +14,16 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * The input of a restore: a backup, and the archived log after it up to one position per group.
+ * The input of a restore: a backup, and the archived log after it up to one position per group. The
+ * archived log is the continuous copy of the groups' Raft logs in the backup storage.
  *
  * @param generation the name of the cluster timeline that the backup belongs to; each restore
  *     starts a new timeline
- * @param cut the position at which each group's log ends, and a timestamp
- * @param consistent whether all positions of {@code cut} were taken at the same instant. At the end
- *     of an archive they were not, and the timestamp is that of the last consistent cut before them
- * @param segments the log segments after the backup, in order
+ * @param cut the position up to which each group's log is replayed, and a timestamp
+ * @param consistent whether all positions of {@code cut} were taken at the same instant. False if
+ *     the restore instead replays every group up to its last archived entry, in which case the
+ *     timestamp is that of the last consistent cut before those entries
+ * @param segments the files of the archived log after the backup, in order
  * @param notices warnings for the operator that this point may not be the intended one
  */
 public record RestorePoint(

@@ -26,7 +26,10 @@ import java.util.stream.Stream;
 
 /**
  * Resolves a {@link RestoreGoal} to a generation (timeline of the cluster), a backup, and the log
- * segments up to a cut (a consistent set of log positions, one per group).
+ * segments up to a cut (a consistent set of log positions, one per group). The archive is the
+ * backup storage, which holds the backups and continuous copies of the groups' logs. A generation's
+ * {@code ranges} are its restorable periods, and its {@code problems} are the failures to read its
+ * metadata. Notices are warnings for the operator.
  *
  * <p>A cut's label ({@code getMillis}) is a timestamp that follows the nodes' clocks but never goes
  * back, so it stays ahead after one of them was set too far ahead. A cut's time ({@link CutTime})
@@ -99,7 +102,8 @@ final class RestorePointSelector {
     Generation generation = requireSingle(matching, "a backup " + id);
     BackupManifest backup =
         generation.backups().stream().filter(it -> it.getId().equals(id)).findFirst().orElseThrow();
-    return new RestorePoint(generation.name(), backup, backup.getCut(), true, List.of());
+    return new RestorePoint(
+        generation.name(), backup, backup.getCut(), /* consistent= */ true, List.of());
   }
 
   private RestorePoint byTime(List<Generation> generations, long millis) throws ArchiveException {
@@ -212,8 +216,10 @@ final class RestorePointSelector {
               .findFirst();
     }
     return cut.isEmpty()
-        ? new RestorePoint(generation.name(), backup, backup.getCut(), true, List.of())
-        : new RestorePoint(generation.name(), backup, cut.get(), true, List.copyOf(log));
+        ? new RestorePoint(
+            generation.name(), backup, backup.getCut(), /* consistent= */ true, List.of())
+        : new RestorePoint(
+            generation.name(), backup, cut.get(), /* consistent= */ true, List.copyOf(log));
   }
 
   private RestorePoint end(Generation generation) throws ArchiveException {
@@ -225,7 +231,8 @@ final class RestorePointSelector {
       throws ArchiveException {
     checkFeatureLevel(generation.name(), backup);
     if (log.isEmpty()) {
-      return new RestorePoint(generation.name(), backup, backup.getCut(), true, log);
+      return new RestorePoint(
+          generation.name(), backup, backup.getCut(), /* consistent= */ true, log);
     }
     LogSegment last = SegmentReader.read(store, log.getLast().name());
     long label =
@@ -239,7 +246,7 @@ final class RestorePointSelector {
         .forEach(cut -> end.setClockMillis(label - cut.getMillis() + CutTime.of(cut)));
     end.addAllPositions(endPositions(backup, last, label > backup.getCut().getMillis()));
     // The flag is false because the logs' ends are not a consistent cut.
-    return new RestorePoint(generation.name(), backup, end.build(), false, log);
+    return new RestorePoint(generation.name(), backup, end.build(), /* consistent= */ false, log);
   }
 
   /**

@@ -57,7 +57,7 @@ final class RollForward {
           cut.generation(),
           cut.backup(),
           line.advance(cut.cut()),
-          false,
+          /* consistent= */ false,
           next.segments(),
           cut.notices());
     } catch (ArchiveException e) {
@@ -77,7 +77,8 @@ final class RollForward {
       if (segment.name().lastCutMillis() > cutMillis) {
         for (ArchivedCut cut : SegmentReader.read(archive.store(), segment.name()).getCutsList()) {
           if (cut.getMillis() > cutMillis) {
-            return new RestorePoint(point.generation(), point.backup(), cut, true, log);
+            return new RestorePoint(
+                point.generation(), point.backup(), cut, /* consistent= */ true, log);
           }
         }
       }
@@ -93,7 +94,8 @@ final class RollForward {
             .takeWhile(it -> !it.name().hasCuts() || it.name().lastCutMillis() >= since)
             .toList()
             .reversed();
-    return new RestorePoint(point.generation(), point.backup(), point.cut(), true, recent);
+    return new RestorePoint(
+        point.generation(), point.backup(), point.cut(), /* consistent= */ true, recent);
   }
 
   /**

@@ -11,8 +11,8 @@ import java.util.List;
 
 /**
  * Reads archived log segments, which a running backup process may concurrently merge into larger
- * ones. Segments are stored by generation (timeline of the cluster) and chain (gap-free run of
- * segments).
+ * ones. Segments are stored by generation (one history of the cluster; each restore starts a new
+ * one) and chain (gap-free run of segments).
  */
 final class SegmentReader {
   private SegmentReader() {}

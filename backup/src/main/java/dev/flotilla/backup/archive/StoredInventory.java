@@ -35,7 +35,10 @@ public record StoredInventory(
       List<Long> numbers = numbers(store, generation);
       if (numbers.isEmpty() && !hasMarker) {
         return new StoredInventory(
-            unnumbered.orElse(Inventory.getDefaultInstance()), numbers, false, problems);
+            unnumbered.orElse(Inventory.getDefaultInstance()),
+            numbers,
+            /* hasMarker= */ false,
+            problems);
       }
       List<ArchiveException> all = new ArrayList<>(problems);
       Optional<Inventory> newest = Optional.empty();

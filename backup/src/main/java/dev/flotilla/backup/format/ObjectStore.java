@@ -141,7 +141,8 @@ public final class ObjectStore {
   }
 
   /**
-   * Returns the content that a manifest references, verified against its hash.
+   * Returns the content that a manifest (a backup's list of objects) references, verified against
+   * its hash.
    *
    * @param generation the directory of the manifest's generation (one history of the cluster; a
    *     restore starts a new one)

@@ -51,21 +51,21 @@ public final class ProgressMeter {
     total = totalBytes;
     done = 0;
     startNanos = nanoTime.getAsLong();
-    report(startNanos, false);
+    report(startNanos, /* ended= */ false);
   }
 
   public synchronized void advance(long bytes) {
     done += bytes;
     long now = nanoTime.getAsLong();
     if (!step.isEmpty() && now - reportedNanos >= REPORT_INTERVAL_NANOS) {
-      report(now, false);
+      report(now, /* ended= */ false);
     }
   }
 
   /** Ends the current step, if there is one. */
   public synchronized void end() {
     if (!step.isEmpty()) {
-      report(nanoTime.getAsLong(), true);
+      report(nanoTime.getAsLong(), /* ended= */ true);
       step = "";
     }
   }

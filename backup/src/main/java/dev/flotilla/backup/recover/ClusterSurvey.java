@@ -27,8 +27,8 @@ import java.util.TreeSet;
  *
  * @param state the newest cluster state that any node has seen, or the state read from the metadata
  *     group
- * @param inspections each responding node's cached cluster state (its layout), and the replica
- *     copies that it has kept from earlier recoveries, by node id
+ * @param inspections each responding node's cached cluster state (its layout), and the copies that
+ *     it saved of the replicas that earlier recoveries deleted, by node id
  * @param lost the nodes that the operator has declared permanently lost, in this run or earlier
  */
 record ClusterSurvey(

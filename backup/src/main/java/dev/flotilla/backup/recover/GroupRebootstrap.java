@@ -53,6 +53,7 @@ record GroupRebootstrap(
    * Returns the position at which the new log begins, above every known term and counter (log
    * index, revision, or epoch, which is the version of a group's slot ownership).
    *
+   * @param state builds the recovered data from which the group restarts
    * @param logs the group's surviving logs
    * @param stateMillis the timestamp of the recovered state
    * @param minFloor a lower bound for the index

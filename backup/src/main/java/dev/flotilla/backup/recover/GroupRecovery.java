@@ -52,9 +52,9 @@ public record GroupRecovery(
     GroupSpec group = survey.group(request.group());
     QuorumStatus quorum = QuorumStatus.of(survey, group.getId());
     if (quorum.leader().isPresent()) {
-      // A metadata group that has a leader may still need repair: if it was rebuilt from a node's
-      // cached copy after losing its data, it lacks the moves (slot migrations) that were in
-      // progress.
+      // A metadata group that has a leader may still need repair. Every node caches the cluster
+      // state on disk. If the group lost its data and was rebuilt from such a cache, it lacks the
+      // moves (slot migrations) that were in progress.
       Optional<RecoveryPlan> repair = isMeta ? LostMoveRepair.find(ports) : Optional.empty();
       if (repair.isPresent()) {
         return repair.get();
@@ -68,6 +68,8 @@ public record GroupRecovery(
       String cluster = survey.reports().nodes().firstEntry().getValue().getCluster();
       archive.requireSameCluster(cluster, survey.state(), workspace);
       if (!isMeta) {
+        // The archive must not extend beyond the backup progress that the metadata group has
+        // recorded, as it would if the nodes' data directories had been replaced with older copies.
         archive.requireNotAheadOfCluster(ports);
       }
     }

@@ -65,6 +65,7 @@ final class KvInitialState implements InitialState {
   /**
    * Finds a copy of each of the group's slots.
    *
+   * @param survey the cluster state, and what the surviving nodes have reported
    * @param replayed the state that results from applying the group's newest log, or null if no log
    *     survives
    * @throws RecoveryRefused if slots are lost, and the operator has not accepted that

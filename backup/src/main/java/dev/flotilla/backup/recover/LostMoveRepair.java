@@ -24,6 +24,10 @@ final class LostMoveRepair implements RecoveryPlan {
    * moves were unchanged while the reports were collected.
    */
   private record Comparison(ClusterState state, TableCorrection.Result corrected) {
+    /**
+     * Returns whether the metadata lacks an unfinished move, or has a wrong slot owner or group
+     * epoch. A group's epoch is the version of the slot table that its last move created.
+     */
     boolean needsRepair() {
       return corrected.unrecordedMoves() > 0
           || !corrected.reassigned().isEmpty()
@@ -76,7 +80,9 @@ final class LostMoveRepair implements RecoveryPlan {
         return Optional.empty();
       }
       int id = group.getId();
-      ownerships.add(ReportedSlots.of(id, true, ports.readSlots(survey.address(leader.get()), id)));
+      ownerships.add(
+          ReportedSlots.of(
+              id, /* hasLeader= */ true, ports.readSlots(survey.address(leader.get()), id)));
     }
     ClusterState after = ports.readMeta();
     if (!after.slotMoves().equals(state.slotMoves())

@@ -118,7 +118,7 @@ final class MetaInitialState implements InitialState {
       QuorumStatus quorum = QuorumStatus.of(survey, group.getId());
       if (quorum.leader().isPresent()) {
         SlotReport report = ports.readSlots(survey.address(quorum.leader().get()), group.getId());
-        ownerships.add(ReportedSlots.of(group.getId(), true, report));
+        ownerships.add(ReportedSlots.of(group.getId(), /* hasLeader= */ true, report));
       } else {
         quorum.requireQuorumLost(survey);
         lost.add(group);
@@ -132,7 +132,7 @@ final class MetaInitialState implements InitialState {
               ? SlotReport.getDefaultInstance()
               : ((KvStateMachine) survivingLogs.replay(group, logs.getFirst()).machine())
                   .slotReport();
-      ownerships.add(ReportedSlots.of(group.getId(), false, report));
+      ownerships.add(ReportedSlots.of(group.getId(), /* hasLeader= */ false, report));
     }
     return ownerships;
   }
@@ -217,6 +217,7 @@ final class MetaInitialState implements InitialState {
   @Override
   public KvEngine build(AppliedPosition origin, List<Integer> initialVoters, KvEngine empty)
       throws IOException {
+    // Put the corrected slot table and moves into the layout.
     ClusterState corrected = MetaChanges.correct(layout, correctTable(origin.index())).result();
     // Fencing removes the lost nodes, and cancels any pending relocation of one of the group's old
     // replicas.
@@ -244,6 +245,7 @@ final class MetaInitialState implements InitialState {
     // than it has seen.
     keys.put(
         StateKeys.ACCESS, MvccRestore.valueOf(engine, StateKeys.ACCESS).orElse(ByteString.EMPTY));
+    // Write the keys, and make origin the state's log position and revision.
     MvccRestore.rebase(engine, origin, keys);
     return engine;
   }
@@ -258,7 +260,9 @@ final class MetaInitialState implements InitialState {
     AppliedPosition last = meta.position();
     byte[] command = Command.newBuilder().setTxn(txn).build().toByteArray();
     meta.apply(
-        List.of(new CommittedEntry(last.index() + 1, last.term(), 0, true, List.of(command))));
+        List.of(
+            new CommittedEntry(
+                last.index() + 1, last.term(), 0, /* fromClients= */ true, List.of(command))));
     if (layoutOf(meta).isPresent()) {
       throw new IOException("the old layout cannot be deleted from the copy of meta");
     }

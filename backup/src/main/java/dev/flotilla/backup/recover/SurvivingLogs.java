@@ -29,7 +29,12 @@ final class SurvivingLogs implements AutoCloseable {
   /** The remote calls to the nodes. */
   private final RecoveryPorts ports;
 
+  /**
+   * What the surviving nodes reported about themselves and their replicas before the recovery
+   * began.
+   */
   private final ClusterSurvey survey;
+
   private final @Nullable ArchivedLog archive;
 
   /** The scratch storage for the replayed states. */
@@ -112,8 +117,9 @@ final class SurvivingLogs implements AutoCloseable {
 
   /**
    * Replays the first of {@link #logs}. Timestamps never decrease along a log, so the archive is
-   * rejected as diverged if a survivor has a shorter log but a later timestamp. The check is
-   * skipped if the operator chose the archive's generation (timeline) explicitly.
+   * rejected as diverged if a survivor has a shorter log but a later timestamp. An archive has one
+   * generation for each period between two restores of the cluster, and the comparison is skipped
+   * if the operator chose a generation explicitly.
    */
   Replay replayNewest(GroupSpec group, List<LogSource> logs) throws IOException {
     if (archive == null

@@ -25,7 +25,8 @@ public final class ReplayedGroups implements AutoCloseable {
   private ReplayedGroups() {}
 
   /**
-   * Replays all groups of the point, and verifies every state hash that the archive has recorded.
+   * Replays all groups of the point, and verifies every state hash that the archive (the stored
+   * backups and logs) has recorded.
    *
    * @param workspace scratch space for the downloads and the replayed states
    */

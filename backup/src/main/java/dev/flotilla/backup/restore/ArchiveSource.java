@@ -133,6 +133,10 @@ public final class ArchiveSource implements RestoreSource {
     var _ = fallback.read(point, archive::verify);
   }
 
+  /**
+   * Builds the initial state of the new cluster's groups from the backed-up groups at the restore
+   * point.
+   */
   @Override
   public RestoredCluster rebuild(
       ClusterState initialState,

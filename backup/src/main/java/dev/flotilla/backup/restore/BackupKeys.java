@@ -57,7 +57,7 @@ public final class BackupKeys implements AutoCloseable {
   }
 
   private void resolve(SlotSources sources, ProgressMeter progress) {
-    // The two-phase commit decisions that were recorded at the backup's restore point.
+    // The two-phase commit decisions at the backup's cut (one consistent log position per group).
     CutDecisions decisions = CutDecisions.of(sources::of);
     // The restored state starts above every log index, revision and slot table version in the
     // backup.
@@ -94,6 +94,7 @@ public final class BackupKeys implements AutoCloseable {
   }
 
   private void open(KvRestore restore, KvEngine engine, CutDecisions decisions) {
+    // Apply the pending writes of committed transactions, and drop all other locks.
     restore.endTransactions(engine, decisions);
     KvCopy group = new KvCopy(engine);
     group.ownedSlots().stream().forEach(slot -> groupOfSlot[slot] = group);
@@ -107,6 +108,8 @@ public final class BackupKeys implements AutoCloseable {
   /**
    * Returns one part (a sub-record, such as a B+tree page) of a collection, or an empty string if
    * there is no such part.
+   *
+   * @param root the record of the collection's key
    */
   public ByteString part(ByteString key, DataRecord root, long number) {
     int slot = Slots.of(key);

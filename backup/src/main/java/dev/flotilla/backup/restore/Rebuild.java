@@ -51,7 +51,10 @@ public final class Rebuild {
     void addTo(KvBulkLoad load) throws IOException;
   }
 
-  /** Creates an engine that contains the keys of a new sharded group. */
+  /**
+   * Creates a storage engine that contains the keys of a new sharded group. The {@link KvRestore}
+   * writes the group's initial state, given its slots and settings.
+   */
   private interface GroupFiller {
     KvEngine fill(GroupLayout group, KvRestore restore) throws IOException;
   }
@@ -72,7 +75,10 @@ public final class Rebuild {
   private final List<Replay> oldGroups;
   private final ClusterState initialState;
   private final Options options;
+
+  /** The local scratch space in which the new states are built. */
   private final Workspace workspace;
+
   private final ProgressMeter progress;
 
   /**
@@ -317,6 +323,10 @@ public final class Rebuild {
     built.add(new RestoredCluster.Group(group, engine, result.keys(), result.keyBytes()));
   }
 
+  /**
+   * Returns an engine with the group's slots. If possible, the engine of an old group with exactly
+   * those slots is converted in place instead of being copied.
+   */
   private KvEngine copySlots(GroupLayout group, KvRestore restore) throws IOException {
     KvEngine engine = null;
     for (Map.Entry<Replay, KvCopy> candidate : slots.groups().entrySet()) {

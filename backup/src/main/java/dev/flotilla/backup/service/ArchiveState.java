@@ -49,7 +49,8 @@ final class ArchiveState {
   private @Nullable ChainEnd retainedFrom;
 
   /**
-   * Creates the state from the stored contents of the current generation (timeline of the cluster).
+   * Creates the state from the stored backups and log of the current generation (one history of the
+   * cluster; each restore starts a new one).
    *
    * @param gaps the number of log gaps that the service has seen in earlier generations
    * @param earlier the progress last reported to the cluster

@@ -18,9 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The backup service's decision at startup whether to continue the newest chain (gap-free run of
- * archived log segments) of an earlier run. Segments contain cuts (consistent restore points),
- * whose timestamps are called labels. A chain's segments have consecutive sequence numbers. A
- * merged segment covers several, up to {@link SegmentName#last}.
+ * archived log segments) that an earlier run of the service wrote. Segments contain cuts
+ * (consistent restore points), whose timestamps are called labels. A chain's segments have
+ * consecutive sequence numbers. A merged segment covers several, up to {@link SegmentName#last}.
  *
  * @param end the end of that chain, in the spool (the local queue of segments awaiting upload) or
  *     in backup storage, or null if a new chain must begin
@@ -54,7 +54,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
         spooled.or(
             () -> stored.isEmpty() ? Optional.empty() : Optional.of(stored.getLast().name()));
     // A backup may depend on segments that were not uploaded yet, and the spool may have been lost
-    // since.
+    // since. recordedSequence() is the chain's last segment according to the inventory (the catalog
+    // in backup storage).
     long requiredSequence =
         Math.max(
             generation.recordedSequence(chain),
@@ -64,8 +65,7 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
                 .max()
                 .orElse(0));
     // Each run reports its progress to the cluster, and may report a segment before recording it in
-    // the inventory (the catalog in backup storage). lastLabel() is the highest label in backup
-    // storage.
+    // the inventory. lastLabel() is the highest label in backup storage.
     ArchiveProgress reported = session.previousWriterProgress();
     if (last.isEmpty()
         || last.get().last() < requiredSequence

@@ -29,13 +29,15 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Implements the backup service's collect, upload and maintenance tasks for one generation
- * (timeline of the cluster). Log entries and cuts (consistent sets of log positions) are collected
- * into a local spool, uploaded to the target (backup storage location), and recorded in the
- * target's inventory (catalog). The segments form chains: gap-free runs of log, each of which needs
- * a backup to be restorable. A {@link ChainEnd} is the point up to which a chain has been
- * collected. Progress is reported to the cluster, whose nodes retain the log entries that are still
- * to be collected.
+ * Implements the backup service's collect, upload and maintenance tasks for one generation, which
+ * is a cluster's history between restores. The collect task packs Raft log entries and cuts into
+ * files called segments, and queues them in a local spool. A cut is a consistent set of log
+ * positions, one per group. The upload task copies the segments to the target (backup storage
+ * location), and records them in its inventory (catalog).
+ *
+ * <p>The segments form chains: gap-free runs of log, each of which needs a backup to be restorable.
+ * A {@link ChainEnd} is the point up to which a chain has been collected. Progress is reported to
+ * the cluster, whose nodes retain the log entries that are still to be collected.
  */
 final class GenerationArchiver {
   private static final Duration IDLE_DELAY = Duration.ofMillis(100);
@@ -116,6 +118,7 @@ final class GenerationArchiver {
     spool = new Spool(session.archive().store().withTarget(spoolDirectory), settings.spoolBytes());
     spool.load(generation);
     state = new ArchiveState(generation, gaps, session.previousWriterProgress());
+    // Decide whether the newest chain of an earlier run can be continued.
     ChainResumption resumed = ChainResumption.find(session, generation, spool, divergenceReason);
     collector =
         new LogCollector(
@@ -285,7 +288,8 @@ final class GenerationArchiver {
     // False means that this is not a dry run. The empty callback ignores the time at which the
     // retention period starts.
     PruneResult pruned =
-        new Pruner(session, progress, false).prune(retention, collector::newestChain, _ -> {});
+        new Pruner(session, progress, /* dryRun= */ false)
+            .prune(retention, collector::newestChain, _ -> {});
     damageFoundByPruning = pruned.damage();
     if (!pruned.backups().isEmpty()) {
       log.accept("pruned the backups " + String.join(", ", pruned.backups()));
@@ -301,6 +305,7 @@ final class GenerationArchiver {
    * backup, without which the later log is useless.
    */
   private Duration mergeAndCheck() throws IOException {
+    // List the target's backups and segments, without those known to be damaged.
     Generation generation = session.read().withDamage(damageFoundByPruning).intact();
     List<SegmentName> damaged = List.of();
     try {

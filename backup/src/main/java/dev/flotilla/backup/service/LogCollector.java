@@ -424,7 +424,8 @@ final class LogCollector {
     if (entry.getKind() != EntryKind.ENTRY_KIND_COMMAND) {
       return;
     }
-    // An entry's frame holds either a batch of client commands or one internal command.
+    // An entry's payload (its frame) holds either a batch of client commands or one command of the
+    // cluster itself.
     byte[] frame = entry.getPayload().toByteArray();
     if (CommandFrame.isFromClients(frame)) {
       for (byte[] command : CommandFrame.decode(frame)) {

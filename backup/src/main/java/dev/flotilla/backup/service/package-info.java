@@ -13,8 +13,8 @@
  *
  * <p>Collecting never calls the target, so it continues while the target is down. When the spool is
  * full, collecting pauses, and the nodes retain the uncollected entries until their write-ahead
- * logs reach the maximum size. If they compact it, the current chain (gap-free run of segments)
- * ends. The next cut begins a new chain, which needs a new backup.
+ * logs reach the maximum size. If they then compact uncollected entries, the current chain
+ * (gap-free run of segments) ends. The next cut begins a new chain, which needs a new backup.
  *
  * <p>From feature level (cluster-wide format version) 5 on, a newly added group joins the chain
  * with its first entry, and needs no new backup.

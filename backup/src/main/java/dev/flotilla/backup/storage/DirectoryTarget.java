@@ -56,7 +56,7 @@ public final class DirectoryTarget implements Target {
    * later, every call fails.
    */
   public DirectoryTarget(Path root) {
-    this(root, false);
+    this(root, /* recreateIfMissing= */ false);
   }
 
   /**
@@ -87,6 +87,7 @@ public final class DirectoryTarget implements Target {
     try {
       Files.deleteIfExists(tempFile);
       try (FileChannel out = PrivateFiles.createFile(tempFile)) {
+        // Give the file to the directory's owner. Only root can give a file to another user.
         if (!PrivateFiles.inheritOwner(tempFile)) {
           throw new IOException(
               "%s belongs to %s, who could not read this user's files. Run the command as that user or as root"

@@ -21,11 +21,11 @@ public interface Target extends AutoCloseable {
    */
   record ObjectInfo(String name, long size, String archiveClass, boolean thawed) {
     public ObjectInfo(String name, long size) {
-      this(name, size, "", false);
+      this(name, size, "", /* thawed= */ false);
     }
 
     public ObjectInfo(String name, long size, String archiveClass) {
-      this(name, size, archiveClass, false);
+      this(name, size, archiveClass, /* thawed= */ false);
     }
 
     /** Returns whether the object is currently unreadable because it is in cold storage. */

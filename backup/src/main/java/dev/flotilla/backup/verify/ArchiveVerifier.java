@@ -199,7 +199,7 @@ public final class ArchiveVerifier {
       }
       return true;
     } catch (ArchiveException e) {
-      recordOrThrow(e, true);
+      recordOrThrow(e, /* canContinue= */ true);
       // Blames the manifest if the failure names none of the point's objects.
       damage.put(DamageFallback.objectAtFault(point, e).orElse(manifestOf(point)), e);
     }
@@ -212,7 +212,7 @@ public final class ArchiveVerifier {
       try {
         var _ = archive.store().get(segment.name().objectName());
       } catch (ArchiveException e) {
-        recordOrThrow(e, true);
+        recordOrThrow(e, /* canContinue= */ true);
         damage.put(segment.name().objectName(), e);
       }
     }
@@ -237,7 +237,7 @@ public final class ArchiveVerifier {
             },
             (object, problem) -> {
               if (problem.isPresent()) {
-                recordOrThrow(problem.get(), true);
+                recordOrThrow(problem.get(), /* canContinue= */ true);
                 damaged.add(object.getName());
                 damage.put(
                     ObjectNames.objects(generation.name()) + object.getName(), problem.get());

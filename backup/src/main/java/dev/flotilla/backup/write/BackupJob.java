@@ -142,6 +142,7 @@ public final class BackupJob {
 
   private Result attempt() throws IOException {
     copyingCheckpoints = false;
+    // Read which backups and log segments the storage already has.
     Generation generation = session.read();
     // Add whatever an interrupted writer has stored to the inventory (the catalog of backups and
     // logs).

@@ -17,10 +17,10 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Maintains the inventory of a generation (timeline of the cluster): the catalog of the backups and
- * logs that must exist in backup storage. The inventory is either one object that is overwritten,
- * or a series of numbered objects plus a marker under the unnumbered name, which identifies the
- * format.
+ * Maintains the inventory of a generation: the catalog of the backups and logs that must exist in
+ * backup storage. A generation is the cluster's history between two restores. The inventory is
+ * either one object that is overwritten, or a series of numbered objects plus a marker under the
+ * unnumbered name, which identifies the format.
  *
  * <p>A lease in the cluster's metadata admits one writer (backup process) at a time. But a cluster
  * that was started from a copy of the data directories grants leases independently, and may write
@@ -43,7 +43,13 @@ final class InventoryWriter {
   private static final int MAX_DELETES = 100;
 
   private final ObjectStore store;
+
+  /**
+   * Runs before each write or deletion, and throws {@link SourceException} unless the cluster
+   * confirms this writer's lease.
+   */
   private final ObjectStore.LeaseCheck leaseCheck;
+
   private final Clock clock;
   private final String generation;
 

@@ -11,6 +11,7 @@ import dev.flotilla.proto.source.v1.Cut;
  * log positions, one per group).
  */
 final class NoLogArchive implements BackupJob.LogArchive {
+  /** The backup's write access to its storage, and its connection to the cluster (the source). */
   private final WriterSession session;
 
   /**
@@ -34,6 +35,7 @@ final class NoLogArchive implements BackupJob.LogArchive {
     return session.source().takeCut();
   }
 
+  /** Marks each group's whole log as archived, so that {@link #releaseLogs} ends its retention. */
   @Override
   public void attach(BackupManifest.Builder manifest) {
     manifest

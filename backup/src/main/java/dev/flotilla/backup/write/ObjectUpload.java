@@ -39,7 +39,9 @@ final class ObjectUpload {
    */
   private final Map<String, Upload> uploads = new ConcurrentHashMap<>();
 
-  /** Whether the storage has refused to overwrite an object. */
+  /**
+   * Whether the storage has refused to overwrite an object, which it reports as {@code PROTECTED}.
+   */
   private volatile boolean writeOnce;
 
   private final AtomicLong sentBytes = new AtomicLong();
@@ -118,7 +120,7 @@ final class ObjectUpload {
 
   /**
    * Returns whether an existing object can be reused. An object that is damaged or in cold storage
-   * is uploaded again, which also repairs earlier backups.
+   * (its {@code archiveClass} is set) is uploaded again, which also repairs earlier backups.
    */
   private boolean isIntact(ObjectReference reference) throws ArchiveException {
     if (!Objects.requireNonNull(existing.get(reference.getName())).archiveClass().isEmpty()) {

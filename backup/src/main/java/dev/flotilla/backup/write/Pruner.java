@@ -35,7 +35,10 @@ public final class Pruner {
     long millis(Generation generation, long clusterMillis);
   }
 
-  /** The exclusive write access to the target, whose holder is called the writer. */
+  /**
+   * The exclusive write access to the target, whose holder is called the writer. The session's
+   * {@code archive()} reads the target, and its {@code source()} is the cluster being backed up.
+   */
   private final WriterSession session;
 
   private final ProgressMeter progress;
@@ -85,6 +88,8 @@ public final class Pruner {
     cutoffListener.accept(
         Instant.ofEpochMilli(Math.max(0, Math.min(clusterMillis, localMillis) - retentionMillis)));
     IntegrityChecker integrity = new IntegrityChecker(session.archive(), generation, progress);
+    // Select the backups to delete. RetentionClock computes a backup's age by both clocks and uses
+    // the smaller one, so that one wrong clock cannot expire a backup early.
     Expiry expiry =
         Expiry.decide(
             new RetentionClock(generation, clusterMillis, localMillis), retentionMillis, integrity);
@@ -94,7 +99,7 @@ public final class Pruner {
 
   /** Deletes one backup of the current generation, or the whole of another generation. */
   public PruneResult drop(String name) throws IOException {
-    return drop(name, false);
+    return drop(name, /* allowLast= */ false);
   }
 
   /**
@@ -284,6 +289,10 @@ public final class Pruner {
     }
   }
 
+  /**
+   * Reports what the plan would delete. {@code unreadable} lists the kept backups whose manifests
+   * cannot be read.
+   */
   private static PruneResult dryRunResult(
       RetentionPlan plan, SortedSet<String> keptAsFallback, Map<String, ArchiveException> damage) {
     return new PruneResult(

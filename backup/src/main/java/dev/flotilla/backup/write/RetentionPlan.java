@@ -19,8 +19,9 @@ import java.util.TreeSet;
 
 /**
  * The items that pruning deletes from a generation (the cluster's history between restores): first
- * backups, then chains, then objects. The generation's inventory is its stored catalog of backups
- * and chains.
+ * backups, then chains, then objects (files in the backup storage). A backup's manifest lists the
+ * objects that the backup needs. The generation's inventory is its stored catalog of backups and
+ * chains.
  *
  * @param backups the ids of the backups to delete
  * @param chains the chains (gap-free runs of log segments) that no remaining backup needs

@@ -79,6 +79,7 @@ public final class SegmentMerger {
       throws IOException {
     List<SegmentName> names = new ArrayList<>();
     LogSegment.Builder merged = LogSegment.newBuilder();
+    // The segments are read concurrently, and passed to the callback in order.
     session
         .archive()
         .executor()

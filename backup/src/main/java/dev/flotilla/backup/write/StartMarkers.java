@@ -20,7 +20,9 @@ import java.util.TreeSet;
 final class StartMarkers {
   private static final Duration LIFETIME = Duration.ofDays(7);
 
+  /** The exclusive write access to the backup storage. */
   private final WriterSession session;
+
   private final Generation generation;
   private final SortedSet<String> ids;
 

@@ -50,8 +50,12 @@ record TargetLease(
   private static final Duration TIME_TOLERANCE = Duration.ofMinutes(1);
 
   /**
-   * Acquires the target's lease. {@code isOtherTarget} tests whether a location is known to be a
-   * different target from this one.
+   * Acquires the target's lease.
+   *
+   * @param source the connection to the cluster that is being backed up
+   * @param archive the target's contents, which are stored by generation (one history of the
+   *     cluster; each restore starts a new one)
+   * @param isOtherTarget tests whether a location is known to be a different target from this one
    */
   static TargetLease acquire(
       ClusterSource source, Archive archive, String writer, Predicate<String> isOtherTarget)
@@ -99,9 +103,9 @@ record TargetLease(
   }
 
   /**
-   * Returns the nearest stored ancestor of the current generation (timeline of the cluster),
-   * because a target keeps its lease across generations. Returns {@code current} if there is no
-   * ancestor, or its lease is unknown.
+   * Returns the nearest stored generation from which the current one descends, because a target
+   * keeps its lease across generations. Returns {@code current} if there is no ancestor, or its
+   * lease is unknown.
    */
   private static Generation nearestAncestor(
       Archive archive, BackupRecord record, Generation current) throws IOException {

@@ -51,8 +51,12 @@ public final class WriterSession implements AutoCloseable {
    */
   public static final long NOTHING_RESTORABLE = 1;
 
+  /** The connection to the cluster that is backed up. */
   private final ClusterSource source;
+
+  /** The backups and logs that the target holds. */
   private final Archive archive;
+
   private final Clock clock;
   private final TargetLease targetLease;
 
@@ -346,6 +350,7 @@ public final class WriterSession implements AutoCloseable {
     generationLock.readLock().lock();
     try {
       requireCurrent();
+      // Make sure that the inventory names this writer, and not one that has taken over since.
       inventory.ensureOwnership();
       return archive.store().put(name, content, targetLease.lease()::check);
     } finally {

@@ -49,6 +49,7 @@ import picocli.CommandLine.Option;
       "Exit code 1 if a request fails, a process exits, or disk usage does not level off."
     })
 public final class BeyondBenchmark extends Benchmark {
+  /** The sections of the benchmark that {@code --only} selects. */
   private enum Part {
     COMPARE,
     MAINTENANCE
@@ -90,6 +91,7 @@ public final class BeyondBenchmark extends Benchmark {
     memory = "512MiB";
   }
 
+  /** Validates the options, and returns the run's size, such as its number of rounds. */
   @Override
   protected Scale validateOptions() {
     require(times > 0 && times <= 1_000, "--times: above 0, and at most 1,000");
@@ -152,7 +154,7 @@ public final class BeyondBenchmark extends Benchmark {
     if (savedCluster != null && Files.exists(savedCluster)) {
       cluster.startFrom(savedCluster);
     } else {
-      cluster.startEmpty(true);
+      cluster.startEmpty(/* bootstrap= */ true);
       cluster.awaitReady();
       testbed.log.print("loading %,d keys", data.keys());
       runner.add(
@@ -189,6 +191,7 @@ public final class BeyondBenchmark extends Benchmark {
     long failures = 0;
     // These experiments are random reads and random writes.
     for (Experiment experiment : List.of(Experiment.SIZE_READS, Experiment.SIZE_WRITES)) {
+      // A candidate is a system with its load. The runner measures the candidates in turn.
       List<TrialRunner.Candidate> candidates = new ArrayList<>();
       for (Server server : servers) {
         // The protocol sends one command at a time, without WAITAOF.
@@ -196,7 +199,7 @@ public final class BeyondBenchmark extends Benchmark {
             new CommandLoop(
                 List.of(server.port()),
                 Scale.CLIENTS,
-                new RespProtocol(1, false),
+                new RespProtocol(1, /* waitsForDisks= */ false),
                 experiment == Experiment.SIZE_READS ? data::get : data::set,
                 testbed.log);
         // The arguments are the unmeasured and the measured seconds.
@@ -257,7 +260,7 @@ public final class BeyondBenchmark extends Benchmark {
       throws IOException, InterruptedException {
     CappedCluster cluster = new CappedCluster(testbed, memoryBytes());
     // With false, the nodes wait for a restore instead of bootstrapping.
-    cluster.startEmpty(false);
+    cluster.startEmpty(/* bootstrap= */ false);
     long startNanos = System.nanoTime();
     cluster.command("restore", backups.toString(), "--open", "--work-dir=" + scratch);
     requireKeys(cluster, data);

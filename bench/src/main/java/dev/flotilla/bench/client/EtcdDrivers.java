@@ -16,9 +16,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Creates the load generator's client drivers for etcd. All clients connect to the leader, because
- * a follower would forward writes and read index requests, which costs extra CPU time on the one
- * machine that runs all members.
+ * Creates the load generator's drivers (sets of client connections) for etcd. All clients connect
+ * to the leader, because a follower would forward writes and read index requests, which costs extra
+ * CPU time on the one machine that runs all members.
  */
 public final class EtcdDrivers implements SystemDrivers {
 
@@ -39,8 +39,8 @@ public final class EtcdDrivers implements SystemDrivers {
     String leader = leader(servers);
     InetSocketAddress address = SystemDrivers.address(leader);
     return switch (clientType) {
-      case GRPC_SHARED_CHANNEL -> EtcdClient.drivers(address, false, TIMEOUT);
-      case GRPC_SEPARATE_CHANNELS -> EtcdClient.drivers(address, true, TIMEOUT);
+      case GRPC_SHARED_CHANNEL -> EtcdClient.drivers(address, /* separate= */ false, TIMEOUT);
+      case GRPC_SEPARATE_CHANNELS -> EtcdClient.drivers(address, /* separate= */ true, TIMEOUT);
       case JSON -> new EtcdJsonProtocol(leader).drivers(address, TIMEOUT);
       default -> throw new IllegalArgumentException("etcd has no client type " + clientType);
     };

@@ -23,7 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A load generator that runs trials (measured runs, each after an unmeasured lead-in) against one
- * system from this JVM, using client drivers that validate every response.
+ * system from this JVM, using drivers (adapters for that system's client protocol) that validate
+ * every response.
  */
 public final class LocalLoadClient implements LoadClient {
 
@@ -161,7 +162,7 @@ public final class LocalLoadClient implements LoadClient {
         THREADS,
         OperationSource.mixed(trial.cell().work(), Distribution.UNIFORM, data, seed++),
         trial.rate() > 0
-            ? new ArrivalSchedule(trial.rate(), false, MAX_BACKLOG)
+            ? new ArrivalSchedule(trial.rate(), /* isPoisson= */ false, MAX_BACKLOG)
             : ArrivalSchedule.CLOSED_LOOP,
         SEED,
         (long) (trial.leadInSeconds() * 1e9),

@@ -5,8 +5,8 @@ import dev.flotilla.bench.protocol.RespProtocol;
 import java.util.List;
 
 /**
- * Creates the load generator's client drivers for Redis. Like redis-benchmark, they use one
- * connection per concurrent operation.
+ * Creates the load generator's drivers (sets of client connections) for Redis. Like
+ * redis-benchmark, they use one connection per concurrent operation.
  */
 public final class RedisDrivers implements SystemDrivers {
 
@@ -15,6 +15,7 @@ public final class RedisDrivers implements SystemDrivers {
   @Override
   public Driver.Factory factory(String clientType, String cluster, List<String> servers) {
     // Send one command at a time, without WAITAOF.
-    return new RespProtocol(1, false).drivers(SystemDrivers.address(servers.getFirst()), TIMEOUT);
+    return new RespProtocol(1, /* waitsForDisks= */ false)
+        .drivers(SystemDrivers.address(servers.getFirst()), TIMEOUT);
   }
 }

@@ -23,7 +23,8 @@ final class Systems {
   /**
    * Returns all systems, starting with Flotilla. Each has a name, its product ({@link Subject}), a
    * label and a description of the setup, caveats for the report, a starter for its servers, the
-   * class that creates its clients, and the client types to measure.
+   * class that creates its drivers (the load generator's database clients), and the client types to
+   * measure.
    *
    * @param memoryMib the {@code memory} setting of Flotilla's processes
    */

@@ -17,11 +17,12 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * The benchmark parts that measure moves (slot migrations), backups, continuous log archiving and
- * exports on a preloaded cluster: how fast they are, and how much they slow concurrent writes (HTTP
- * form posts). {@code run.runner()} schedules the trials (measured runs), each of which yields a
- * {@code Reading}, and {@code awaitQuiet} lets earlier trials' compactions finish. A {@code
- * BACKUP_BESIDE_} trial is the backup whose speed is the baseline for a move or an export.
+ * Measures moves (slot migrations), backups, continuous log archiving and exports on a preloaded
+ * cluster: how fast they are, and how much they slow concurrent writes (HTTP form posts). Each
+ * {@code measure} method without parameters is one part of the benchmark. {@code run.runner()}
+ * schedules the trials (measured runs), each of which yields a {@code Reading}, and {@code
+ * awaitQuiet} lets earlier trials' compactions finish. A {@code BACKUP_BESIDE_} trial is the backup
+ * whose speed is the baseline for a move or an export.
  */
 final class BackgroundParts {
   private static final BulkKeys KEYS_WITH_256_BYTE_VALUES = new BulkKeys(256);
@@ -39,6 +40,7 @@ final class BackgroundParts {
     this.cluster = run.warmCluster();
     String balancer = cluster.address();
     this.groups = new GroupsApi(balancer);
+    // The drivers are the load generator's HTTP clients.
     this.writes =
         new WriteLoad(
             new FormProtocol(balancer)

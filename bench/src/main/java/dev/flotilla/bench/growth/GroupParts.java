@@ -21,12 +21,14 @@ import java.util.stream.IntStream;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The benchmark parts that measure how write throughput changes with the number of groups, both on
- * shared and on dedicated nodes. Writes go directly to the nodes over the Java client's gRPC
- * streams ({@link NativeDrivers}). {@link Scale} holds the default client count and value size of
- * all benchmarks.
+ * The parts (individual benchmarks) of the scalability suite that measure how write throughput
+ * changes with the number of groups, both on shared and on dedicated nodes. The load generator's
+ * drivers (sets of client connections) write directly to the nodes, over the Java client's gRPC
+ * streams. {@link Scale} holds the default client count and value size of all benchmarks.
  *
- * @param run the shared context, whose {@code turns()} schedules the trials (measured runs)
+ * @param run the shared context, which runs and stores the trials (measured runs). The experiment,
+ *     subject and variant label a trial's result in the report, and a {@link GrowthTrial} names one
+ *     combination of them
  */
 record GroupParts(GrowthRun run) {
   private static final double LEAD_IN_SECONDS = 0.5;
@@ -130,7 +132,7 @@ record GroupParts(GrowthRun run) {
         cluster.servers.cluster(),
         addresses.subList(1, addresses.size()),
         1,
-        false,
+        /* separate= */ false,
         SystemDrivers.TIMEOUT);
   }
 }

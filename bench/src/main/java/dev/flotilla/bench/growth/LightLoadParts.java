@@ -20,13 +20,17 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * The benchmark parts that compare the disk writes of Flotilla and etcd under light load, and their
- * CPU usage when idle. Flotilla's writes are HTTP form posts, and etcd's use its JSON gateway.
+ * The parts (selectable sections) of a benchmark that compare the disk writes of Flotilla and etcd
+ * under light load, and their CPU usage when idle. Flotilla's writes are HTTP form posts, and
+ * etcd's use its JSON gateway. A trial is one measured run, and a {@link Reading} is its result, to
+ * which a detail adds a further metric.
  *
- * @param run the shared context, whose {@code runner()} schedules the trials (measured runs)
+ * @param run provides the servers, and schedules and records the trials
  */
 record LightLoadParts(GrowthRun run) {
+  /** How long the load runs before the measurement begins. */
   private static final double LEAD_IN_SECONDS = 0.3;
+
   private static final Duration SYNC_TIMEOUT = Duration.ofMinutes(2);
 
   /**
@@ -75,7 +79,7 @@ record LightLoadParts(GrowthRun run) {
                 system.servers.addresses(),
                 run.smallKeyCount(),
                 Scale.VALUE_BYTES,
-                false));
+                /* loadsKeys= */ false));
     LocalLoadClient.LoadCase loadCase =
         new LocalLoadClient.LoadCase(clientType, Mix.SET, Scale.CLIENTS);
     return seconds ->

@@ -33,6 +33,8 @@ record WarmUpTimePart(GrowthRun run) {
                           seconds -> run.formLoad(warm).writes(2 * seconds))
                       .perSecond();
               WarmUpCurve curve = round == 1 ? first : measureNewCluster(GOAL_FRACTION * warmRate);
+              // Stores how long the new cluster took to reach the goal, and its mean throughput
+              // until then.
               run.add(GrowthTrial.NEW, round, curve.summarizeUntil(GOAL_FRACTION * warmRate));
             });
   }

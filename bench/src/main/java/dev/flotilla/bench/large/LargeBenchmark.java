@@ -65,7 +65,7 @@ public final class LargeBenchmark extends Benchmark {
     require(valueBytes >= 1 && valueBytes <= 4_096, "--value-bytes: from 1 to 4,096");
     require(replicas >= 1 && replicas <= 5, "--replicas: from 1 to 5");
     // One round, and not shortened to a smoke test.
-    return new Scale(1, false);
+    return new Scale(1, /* quick= */ false);
   }
 
   @Override
@@ -82,6 +82,10 @@ public final class LargeBenchmark extends Benchmark {
     }
   }
 
+  /**
+   * Runs the phases (load, restart, read, count, and copy to a new member) on a cluster whose
+   * resource usage is metered.
+   */
   private LargeResult runPhases(Testbed testbed) throws IOException, InterruptedException {
     LargeResult.Setup setup =
         new LargeResult.Setup(

@@ -99,6 +99,7 @@ final class LargeRun {
     cluster.startNew(node);
     cluster.command(
         "members", "add", "g1", name, "--address=" + cluster.grpc(node), "--timeout=1h");
+    // Wait until all replicas have applied the same entries, and check that their data is equal.
     cluster.awaitSameState();
   }
 

@@ -208,11 +208,11 @@ final class MeteredCluster {
   }
 
   ProcessUsage usageOfNodes() {
-    return killedNodesUsage.plus(usage(false));
+    return killedNodesUsage.plus(usage(/* ofBalancer= */ false));
   }
 
   ProcessUsage usageOfBalancer() {
-    return killedBalancersUsage.plus(usage(true));
+    return killedBalancersUsage.plus(usage(/* ofBalancer= */ true));
   }
 
   private ProcessUsage usage(boolean ofBalancer) {

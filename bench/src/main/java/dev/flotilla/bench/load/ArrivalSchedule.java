@@ -13,7 +13,8 @@ import java.util.SplittableRandom;
  */
 public record ArrivalSchedule(double perSecond, boolean isPoisson, int backlog) {
   /** A closed loop, in which each client sends its next request as soon as it has a response. */
-  public static final ArrivalSchedule CLOSED_LOOP = new ArrivalSchedule(0, false, 0);
+  public static final ArrivalSchedule CLOSED_LOOP =
+      new ArrivalSchedule(0, /* isPoisson= */ false, 0);
 
   public boolean isOpenLoop() {
     return perSecond > 0;

@@ -25,7 +25,12 @@ import java.util.function.LongSupplier;
 final class LoadLoop implements Driver.Listener {
   private static final long POLL_NANOS = 100_000_000L;
 
+  /**
+   * The client of the database under test. {@code submit} sends an operation without blocking, and
+   * {@code poll} delivers the responses.
+   */
   private final Driver driver;
+
   private final OperationSource source;
   private final Stats stats;
   private final LongSupplier nanoTime;
@@ -101,6 +106,7 @@ final class LoadLoop implements Driver.Listener {
       long due = startNanos + (long) nextDue;
       nextDue += arrivals.nextIntervalNanos(random);
       boolean accepted = !free.isEmpty() || backlog.size() < arrivals.backlog();
+      // Count the operation, which is dropped if the backlog is full.
       stats.scheduled(accepted);
       if (!free.isEmpty()) {
         begin(free.pop(), due);

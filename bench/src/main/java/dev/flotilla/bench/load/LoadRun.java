@@ -19,7 +19,9 @@ import java.util.function.LongSupplier;
 
 /**
  * Executes a {@link LoadPlan}: a warm-up followed by a measurement. The load does not pause between
- * the phases, so the first measured second is in steady state.
+ * the phases, so the first measured second is in steady state. A {@link Driver} holds one thread's
+ * connections to the measured database, and an {@link OperationSource} generates the operations to
+ * send.
  *
  * @param nanoTime a monotonic clock in nanoseconds
  */

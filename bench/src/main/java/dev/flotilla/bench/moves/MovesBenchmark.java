@@ -28,7 +28,8 @@ import picocli.CommandLine.Option;
 
 /**
  * The {@code bench/run moves} command, which performs the same moves (slot migrations) in Flotilla
- * and in Valkey and compares the impact on clients.
+ * and in Valkey and compares the impact on clients. The benchmark runs for each of the {@link
+ * Builds}, the versions of Flotilla under comparison.
  */
 @Command(
     name = "moves",
@@ -119,6 +120,7 @@ public final class MovesBenchmark extends Benchmark {
     }
   }
 
+  /** Preloads the cluster, adds a group under load, and removes it without load. */
   private MoveTrial.Result trial(GrowingCluster cluster) throws IOException, InterruptedException {
     return new MoveTrial(cluster, keys, valueBytes, clients)
         .run(Timing.duration(timing.warmup), Timing.duration(timing.seconds));

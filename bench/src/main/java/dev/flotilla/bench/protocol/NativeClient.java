@@ -21,7 +21,8 @@ import java.util.function.Consumer;
 /**
  * Sends benchmark operations directly to the nodes through the Java client's router, which forwards
  * each request to its group's leader. The simulated connections either share one router or have one
- * each.
+ * each. {@link CallbackDriver} adapts this class to a driver, the load generator's interface to a
+ * database.
  */
 final class NativeClient implements CallbackDriver.Client {
 

@@ -25,8 +25,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Opens load generator drivers that bypass the balancer and send requests directly to the group
- * leaders, over the Java client's native gRPC stream.
+ * Opens drivers (the load generator's database clients) that bypass the balancer and send requests
+ * directly to the group leaders, over the Java client's native gRPC stream.
  */
 public final class NativeDrivers implements Driver.Factory, AutoCloseable {
 

@@ -32,7 +32,8 @@ public interface Protocol<M> {
   }
 
   /**
-   * Returns a factory for client drivers that use this protocol with the given server.
+   * Returns a factory for drivers (the load generator's database clients) that use this protocol
+   * with the given server.
    *
    * @param timeout the timeout of each operation
    */

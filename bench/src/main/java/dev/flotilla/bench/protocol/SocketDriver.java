@@ -27,8 +27,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A load generator driver over plain TCP connections, each of which has one request in flight at a
- * time. Netty's event loop runs on the thread that calls {@link #poll}.
+ * A driver (the load generator's database client) over plain TCP connections, each of which has one
+ * request in flight at a time. Netty's event loop runs on the thread that calls {@link #poll}.
  *
  * @param <M> the type of a decoded response
  */

@@ -61,7 +61,7 @@ final class CommandLoads {
 
   CommandLoop get(int port) throws IOException, InterruptedException {
     fillStrings(port);
-    return loop(port, new RespProtocol(1, false), reads(strings));
+    return loop(port, new RespProtocol(1, /* waitsForDisks= */ false), reads(strings));
   }
 
   /**
@@ -82,7 +82,7 @@ final class CommandLoads {
    * Returns a GET load without preloading, for keys that were already loaded through another port.
    */
   CommandLoop getPreloaded(int port) {
-    return loop(port, new RespProtocol(1, false), reads(strings));
+    return loop(port, new RespProtocol(1, /* waitsForDisks= */ false), reads(strings));
   }
 
   CommandLoop pipelines(int port, boolean writes, boolean waitAof)
@@ -121,13 +121,18 @@ final class CommandLoads {
   CommandLoop incr(List<Integer> ports) {
     List<byte[]> arguments = List.of(ascii("INCR"), ascii("bench-counter"));
     return new CommandLoop(
-        ports, Scale.CLIENTS, new RespProtocol(_ -> arguments, 1, false), writes(strings), log);
+        ports,
+        Scale.CLIENTS,
+        new RespProtocol(_ -> arguments, 1, /* waitsForDisks= */ false),
+        writes(strings),
+        log);
   }
 
   CommandLoop lpush(List<Integer> ports) {
     byte[] name = ascii("LPUSH");
     byte[] key = ascii("bench-list");
-    RespProtocol protocol = new RespProtocol(set -> List.of(name, key, set.value()), 1, false);
+    RespProtocol protocol =
+        new RespProtocol(set -> List.of(name, key, set.value()), 1, /* waitsForDisks= */ false);
     return new CommandLoop(ports, Scale.CLIENTS, protocol, writes(strings), log);
   }
 

@@ -44,6 +44,7 @@ public record CommandLoop(
     AtomicLong failures = new AtomicLong();
     LoadResult result =
         run(ports, connections, protocol, (_, _) -> source(failures), leadIn, seconds);
+    // Log the count of each error code, with the text (sample) of its first failure.
     result
         .stats()
         .failures()
@@ -91,6 +92,7 @@ public record CommandLoop(
       double seconds)
       throws IOException, InterruptedException {
     AtomicInteger opened = new AtomicInteger();
+    // Each thread opens one driver, a client with that thread's connections.
     Driver.Factory drivers =
         count -> {
           int port = ports.get(opened.getAndIncrement());

@@ -120,7 +120,7 @@ final class LostWrites {
               CommandLoop.run(
                   List.of(port),
                   Scale.CLIENTS,
-                  new RespProtocol(1, false),
+                  new RespProtocol(1, /* waitsForDisks= */ false),
                   (_, _) -> keys,
                   0,
                   maxSeconds));

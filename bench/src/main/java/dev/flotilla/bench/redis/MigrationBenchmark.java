@@ -54,9 +54,13 @@ public final class MigrationBenchmark extends Benchmark {
   protected Scale validateOptions() {
     require(keys >= FEW_KEYS, "--keys: at least 10,000");
     // One round, at full size.
-    return new Scale(1, false);
+    return new Scale(1, /* quick= */ false);
   }
 
+  /**
+   * Prints a table for each Flotilla build under comparison. A testbed manages one build's
+   * processes.
+   */
   @Override
   protected int measure(Builds builds) throws IOException, InterruptedException {
     return run(builds, (testbed, _) -> print(table(new MigrationSteps(testbed))));

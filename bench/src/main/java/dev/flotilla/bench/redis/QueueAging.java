@@ -75,6 +75,7 @@ record QueueAging(int port, List<String> nodes, int pushes) {
         }
         bulk.pipeline(pops);
       }
+      // The throughput since startNanos, with no failed operations.
       Reading reading = Reading.of(pushes, startNanos, 0);
       String left = bulk.call("LLEN", AGED_KEY);
       if (!left.equals("" + length())) {
@@ -87,6 +88,7 @@ record QueueAging(int port, List<String> nodes, int pushes) {
 
   private static void push(BulkCommands bulk, String queue, int count)
       throws IOException, InterruptedException {
+    // The queue's elements are the values of the SET operations that the dataset generates.
     Dataset jobs = new Dataset("", count, ELEMENT_BYTES);
     SplittableRandom random = new SplittableRandom();
     bulk.sendChunked(

@@ -13,9 +13,10 @@ import java.util.List;
 import org.HdrHistogram.Histogram;
 
 /**
- * The Redis benchmark's job queue workloads, which measure the latency of single list commands and
- * the CPU cost of blocked workers. A workload runs unmeasured for {@code leadIn} seconds, and is
- * then measured for {@code seconds}.
+ * The Redis benchmark's workloads for task queues, in which workers pop jobs from a list. The
+ * workloads measure the latency of single list commands and the CPU cost of blocked workers. A
+ * workload runs unmeasured for {@code leadIn} seconds, and is then measured for {@code seconds}.
+ * Its result is a {@link Reading}, to which a detail adds a further column of the report.
  */
 record QueueLoads(int port) {
   private static final int WORKERS = 1_000;

@@ -175,6 +175,7 @@ public final class RedisBenchmark extends Benchmark {
     super(workspace, 30_080);
   }
 
+  /** Validates the options, and returns the run's size, such as its number of rounds. */
   @Override
   protected Scale validateOptions() {
     require(keys >= 100 && keys <= Dataset.MAX_INITIAL_KEYS, "--keys: from 100 to 10,000,000");
@@ -250,7 +251,9 @@ public final class RedisBenchmark extends Benchmark {
    * set of server processes.
    */
   private final class Run {
+    /** Starts and stops the processes of the measured systems. */
     private final Testbed testbed;
+
     private final TrialRunner runner;
     private final RedisLoadRunner loads;
     private final CommandLoads commands;
@@ -303,6 +306,7 @@ public final class RedisBenchmark extends Benchmark {
 
     void measure() throws IOException, InterruptedException {
       for (RedisPart part : withBaselines()) {
+        // attempt() records a failure instead of throwing it, so that the other parts still run.
         loads.attempt(part.toString(), () -> prepare(part));
         if (isChosen(part) && installed.contains(VALKEY)) {
           loads.attempt(part + " on valkey", () -> prepareCompetitor(part, Subject.VALKEY));
@@ -338,27 +342,41 @@ public final class RedisBenchmark extends Benchmark {
      */
     private void prepare(RedisPart part) throws IOException, InterruptedException {
       switch (part) {
-        case SET -> add(RedisRow.SET, commands.set(port, false));
-        case HTTP_SET -> add(RedisRow.HTTP_SET, commands.formPosts(cluster.address(), port, true));
-        case HSET -> add(RedisRow.HSET, commands.hset(port, false));
-        case MULTI -> add(RedisRow.MULTI, commands.multi(port, false));
-        case PIPELINE -> add(RedisRow.PIPELINE, commands.pipelines(port, true, false));
+        case SET -> add(RedisRow.SET, commands.set(port, /* waitAof= */ false));
+        case HTTP_SET ->
+            add(RedisRow.HTTP_SET, commands.formPosts(cluster.address(), port, /* writes= */ true));
+        case HSET -> add(RedisRow.HSET, commands.hset(port, /* waitAof= */ false));
+        case MULTI -> add(RedisRow.MULTI, commands.multi(port, /* waitAof= */ false));
+        case PIPELINE ->
+            add(
+                RedisRow.PIPELINE,
+                commands.pipelines(port, /* writes= */ true, /* waitAof= */ false));
         case INCR -> add(RedisRow.INCR, commands.incr(List.of(port)));
         case LPUSH -> add(RedisRow.LPUSH, commands.lpush(List.of(port)));
         case INCR_TWO -> add(RedisRow.INCR_TWO, commands.incr(bothBalancers()));
         case LPUSH_TWO -> add(RedisRow.LPUSH_TWO, commands.lpush(bothBalancers()));
         case ZADD ->
-            add(RedisRow.ZADD, commands.collection(port, CollectionType.ZSET, members, false));
+            add(
+                RedisRow.ZADD,
+                commands.collection(port, CollectionType.ZSET, members, /* waitAof= */ false));
         case GET, GET_PIPELINE, GET_ALONE, GET_UNCACHED, GET_STALE ->
             prepareReads(part, Subject.FLOTILLA);
-        case HTTP_GET -> add(RedisRow.HTTP_GET, commands.formPosts(cluster.address(), port, false));
-        case BULLMQ -> add(RedisRow.JOBS, BullMqLoad.start(testbed, List.of(port), false));
+        case HTTP_GET ->
+            add(
+                RedisRow.HTTP_GET,
+                commands.formPosts(cluster.address(), port, /* writes= */ false));
+        case BULLMQ ->
+            add(RedisRow.JOBS, BullMqLoad.start(testbed, List.of(port), /* waitAof= */ false));
         case BULLMQ_TWO ->
-            add(RedisRow.JOBS_TWO, BullMqLoad.start(testbed, bothBalancers(), false));
-        case STREAM -> add(RedisRow.STREAM, StreamQueueLoad.prepare(port, false, 0));
+            add(
+                RedisRow.JOBS_TWO,
+                BullMqLoad.start(testbed, bothBalancers(), /* waitAof= */ false));
+        case STREAM -> add(RedisRow.STREAM, StreamQueueLoad.prepare(port, /* waitAof= */ false, 0));
         // The stream has a backlog of unacknowledged entries.
         case STREAM_PENDING ->
-            add(RedisRow.STREAM_PENDING, StreamQueueLoad.prepare(port, false, pending));
+            add(
+                RedisRow.STREAM_PENDING,
+                StreamQueueLoad.prepare(port, /* waitAof= */ false, pending));
         case WAKING -> {
           if (!alone) {
             add(RedisRow.COMMIT, queues::measureSetLatency);
@@ -373,10 +391,11 @@ public final class RedisBenchmark extends Benchmark {
           add(RedisRow.OLD_QUEUE, queues.pops(QueueAging.AGED_KEY));
         }
         case SIZES -> {
-          add(RedisRow.SMALL, commands.collection(port, collection, members, false));
+          add(RedisRow.SMALL, commands.collection(port, collection, members, /* waitAof= */ false));
           add(
               RedisRow.LARGE,
-              commands.collection(port, collection, LARGE_SIZE_FACTOR * members, false));
+              commands.collection(
+                  port, collection, LARGE_SIZE_FACTOR * members, /* waitAof= */ false));
         }
         // These parts run after all other measurements.
         case BLOCKED, BLOCKED_CONSUMERS, FAILOVER -> {}
@@ -393,7 +412,9 @@ public final class RedisBenchmark extends Benchmark {
         case GET_PIPELINE ->
             loads.add(
                 new RedisLoad(
-                    RedisRow.GET_PIPELINE, subject, commands.pipelines(serverPort, false, false)));
+                    RedisRow.GET_PIPELINE,
+                    subject,
+                    commands.pipelines(serverPort, /* writes= */ false, /* waitAof= */ false)));
         case GET_ALONE ->
             loads.add(new RedisLoad(RedisRow.GET_ALONE, subject, get.withOneConnection()));
         case GET_UNCACHED -> {
@@ -451,7 +472,7 @@ public final class RedisBenchmark extends Benchmark {
                 new RedisLoad(
                     RedisRow.PIPELINE,
                     competitor,
-                    commands.pipelines(portOf(competitor), true, waitAof)));
+                    commands.pipelines(portOf(competitor), /* writes= */ true, waitAof)));
         case ZADD ->
             loads.add(
                 new RedisLoad(
@@ -473,7 +494,7 @@ public final class RedisBenchmark extends Benchmark {
                 new RedisLoad(
                     RedisRow.STREAM,
                     competitor,
-                    StreamQueueLoad.prepare(portOf(competitor), true, 0)));
+                    StreamQueueLoad.prepare(portOf(competitor), /* waitAof= */ true, 0)));
           }
         }
         default -> {} // The other parts are not compared with other systems.

@@ -4,7 +4,7 @@ import dev.flotilla.bench.testbed.RunLog;
 import java.util.List;
 
 /**
- * The workloads of {@code bench/run redis} that {@code --only} can select; the package
+ * The parts (workloads) of {@code bench/run redis} that {@code --only} can select; the package
  * documentation describes them. {@code BULLMQ} passes jobs through that Redis-based queue library.
  * {@code HTTP_} means the equivalent request to the HTTP API, {@code _TWO} means through two
  * balancers, and {@code _ALONE} means on a single connection. {@code WAKING} measures the wake-up

@@ -22,6 +22,7 @@ public enum GrowthTrial {
   DURING_MOVE(Experiment.MOVE_WRITES, "during"),
   AFTER_MOVE(Experiment.MOVE_WRITES, "afterwards"),
   BACKUP_BESIDE_MOVE(Experiment.IDLE_MOVES, "backup create"),
+  /** The moves that empty a group while the cluster has no client load. */
   IDLE_MOVE(Experiment.IDLE_MOVES, "groups remove"),
   WITHOUT_BACKUP(Experiment.BACKUP_WRITES, "without backup create"),
   DURING_BACKUP(Experiment.BACKUP_WRITES, "with backup create"),

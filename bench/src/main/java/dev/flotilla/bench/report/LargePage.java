@@ -11,7 +11,8 @@ import java.util.function.ToDoubleFunction;
 
 /**
  * Renders the results of {@code bench/run large}, which measures one group at two data sizes, as
- * Markdown.
+ * Markdown. A phase is one activity, such as loading or listing the keys, and a {@link Step} holds
+ * its measurements at one size.
  */
 public final class LargePage {
   private static final double MIB = 1 << 20;

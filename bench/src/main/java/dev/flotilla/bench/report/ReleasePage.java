@@ -12,9 +12,9 @@ import java.util.stream.Collectors;
 /**
  * Renders the results of {@code bench/run release} as Markdown, for the documentation's benchmark
  * page and for the README's summary table. A part is one of the benchmarks that the command runs;
- * {@code CLIENTS} covers HTTP, etcd clients and failover. A sample is one measured run of a subject
- * (a system), in the configuration that its variant names. A {@link Spread} is a metric's median
- * and range over several samples.
+ * {@code CLIENTS} covers HTTP, etcd clients and failover, and {@code BEYOND} covers data that
+ * exceeds memory. A sample is one measured run of a subject (a system), in the configuration that
+ * its variant names. A {@link Spread} is a metric's median and range over several samples.
  */
 record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   private static final String NO_RESULTS =

@@ -95,6 +95,7 @@ public final class SampleTables {
       Map<String, List<Sample>> rows = run.byRowLabel(experiment);
       if (!rows.isEmpty()) {
         List<List<String>> table = columns.apply(table(experiment, rows));
+        // The first column is text, and the others are numbers.
         text.table(1, table.getFirst().toArray(String[]::new));
         table.stream().skip(1).forEach(row -> text.row(row.toArray(String[]::new)));
       }

@@ -43,6 +43,7 @@ import tools.jackson.databind.json.JsonMapper;
  * <p>A {@link Candidate} pairs a system with a load, and a {@link Reading} is the result of running
  * that load once. Commands that copy all keys are reported under {@link Experiment#COPIES}.
  *
+ * @param testbed starts the clusters, and stops those that are discarded
  * @param runner runs the measurements and stores the results
  * @param commands runs the CLI commands. Its directory holds the data files and backups, and
  *     outlives the cluster

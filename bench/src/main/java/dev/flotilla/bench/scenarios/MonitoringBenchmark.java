@@ -81,6 +81,10 @@ public final class MonitoringBenchmark extends Benchmark {
     return timing.scale();
   }
 
+  /**
+   * Runs the comparison for each build of Flotilla: this checkout, and any that it is compared
+   * with.
+   */
   @Override
   protected int measure(Builds builds) throws IOException, InterruptedException {
     return run(builds, this::compare);
@@ -95,6 +99,7 @@ public final class MonitoringBenchmark extends Benchmark {
             "dash", "sh", "-c", "p=$(command -v \"$0\") && realpath -qes \"$p\"", browser);
     Deployment cluster = testbed.startFlotilla();
     LoadClient client = testbed.startWriteClient(cluster, Scale.VALUE_BYTES);
+    // A load case is a driver (client implementation), a mix of operations and a number of clients.
     LoadCase httpWrites = new LoadCase(FlotillaDrivers.HTTP_FORM, Mix.SET, clients);
     LoadCase streamWrites = new LoadCase(FlotillaDrivers.NATIVE_GRPC, Mix.SET, clients);
     client.run(httpWrites, timing.warmup, 1);

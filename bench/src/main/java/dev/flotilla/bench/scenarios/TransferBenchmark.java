@@ -83,6 +83,7 @@ public final class TransferBenchmark extends Benchmark {
       throws IOException, InterruptedException {
     Deployment cluster = testbed.startFlotilla();
     LoadClient client = testbed.startWriteClient(cluster, Scale.VALUE_BYTES);
+    // Warm up. The last two arguments are the unmeasured and the measured seconds.
     client.runTrial(new LoadClient.TrialSpec(WRITES, rate, timing.warmup, 1));
     Reading.Generator load =
         _ ->

@@ -170,12 +170,12 @@ public final class Processes implements AutoCloseable {
 
   @Override
   public void close() {
-    terminate(true);
+    terminate(/* isGraceful= */ true);
   }
 
   /** Kills all processes without a grace period. */
   public void kill() {
-    terminate(false);
+    terminate(/* isGraceful= */ false);
   }
 
   private synchronized void terminate(boolean isGraceful) {

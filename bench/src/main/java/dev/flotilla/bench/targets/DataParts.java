@@ -111,6 +111,7 @@ record DataParts(Testbed testbed, TrialRunner runner, Scale scale) {
   private static Reading load(BulkLoader loader, int first, int keys)
       throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
+    // The loader returns how many batches it had to retry, which are reported as failures.
     return Reading.of(keys, startNanos, loader.load(first, first + keys));
   }
 

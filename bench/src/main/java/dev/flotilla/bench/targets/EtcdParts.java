@@ -24,14 +24,19 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The parts of the benchmark suite that compare Flotilla with etcd: over HTTP (Flotilla's form
- * posts against etcd's JSON gateway), over etcd's gRPC API, and as the store of a Kubernetes API
- * server. The numbers passed to the runner are the lengths of warm-ups and trials in seconds, or 0
- * for a fixed amount of work. A {@link Reading} is the result of one trial, and a {@link Sample} is
- * its stored form, labelled with the measured system (the subject). Checked reads verify their
- * responses.
+ * The benchmarks that compare Flotilla with etcd: over HTTP (Flotilla's form posts against etcd's
+ * JSON gateway), over etcd's gRPC API, and as the store of a Kubernetes API server. Each is one
+ * part (separately runnable section) of the benchmark suite.
  *
+ * <p>A {@link Candidate} is a system and the load with which it is measured. A {@link Reading} is
+ * the result of one trial (measured run), and a {@link Sample} is its stored form, labelled with
+ * the measured system (the subject). The numbers passed to the runner are the lengths of warm-ups
+ * and trials in seconds, or 0 for a fixed amount of work. Checked reads verify their responses.
+ *
+ * @param testbed starts and owns the servers of each {@link Kind} of system
  * @param runner runs the measurements, one system at a time, and stores the results
+ * @param clients creates loads that run in Java, given a driver (client implementation) and a mix
+ *     of operations
  * @param scale the size of the run, which is smaller for a quick run (a smoke test)
  * @param kubeApiServer the path of the {@code kube-apiserver} executable
  */

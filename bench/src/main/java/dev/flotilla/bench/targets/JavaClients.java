@@ -14,8 +14,10 @@ import dev.flotilla.bench.testbed.Testbed.Kind;
 import java.io.IOException;
 
 /**
- * Provides one Java load generator per benchmarked system, which all parts of the benchmark share.
- * A {@link Reading.Generator} runs a load for a given time, and returns its throughput and latency.
+ * Provides one Java load generator per benchmarked system, which all of the benchmark's
+ * measurements share. Each generator loads its drivers (the adapters to the system's client
+ * library) by class name. A {@link Reading.Generator} runs a load for a given time, and returns its
+ * throughput and latency.
  *
  * @param testbed starts and owns the systems' processes
  * @param scale the size of the run; a quick run is a smoke test with fewer keys

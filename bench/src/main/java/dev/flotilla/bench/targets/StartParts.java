@@ -20,11 +20,13 @@ import java.util.Set;
 import tools.jackson.databind.JsonNode;
 
 /**
- * The benchmark parts that kill or start processes: the failover time, and the throughput right
- * after a cold start.
+ * The parts (separate measurements) of a benchmark that kill or start processes: the failover time,
+ * and the throughput right after a cold start.
  *
+ * @param testbed starts each system on first use, and stops it when it is discarded
  * @param runner runs the measurements, one system at a time, and stores the result of each as a
  *     {@link Sample}
+ * @param scale gives the number of rounds, each of which measures every system once
  */
 public record StartParts(Testbed testbed, TrialRunner runner, Scale scale) {
   private static final Duration TIMEOUT = Duration.ofMinutes(1);

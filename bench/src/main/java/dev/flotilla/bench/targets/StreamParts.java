@@ -21,12 +21,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The benchmarks that use the Java client's native gRPC stream. They compare many groups with one,
- * this build with a baseline commit, and Flotilla with etcd and RheaKV. The numbers passed to the
- * runner are the durations of warm-ups and trials, in seconds.
+ * The parts (individual benchmarks) of the benchmark suite that use the Java client's native gRPC
+ * stream. They compare many groups with one, this build with a baseline commit, and Flotilla with
+ * etcd and RheaKV. The numbers passed to the runner are the durations of warm-ups and trials
+ * (measured runs), in seconds.
  *
- * <p>A {@link Kind} identifies a set of servers. A {@link Candidate} combines them with a load and
- * a {@link Subject}, which labels the results. Each trial of a candidate yields a {@link Sample}.
+ * <p>A {@link Kind} identifies a set of servers, which the testbed starts. A {@link Candidate}
+ * combines them with a load and a {@link Subject}, which labels the results. Each trial of a
+ * candidate yields a {@link Sample} for an {@link Experiment}, which is one table of the report.
  *
  * @param scale the size of the run; a quick run is a shortened smoke test
  */
@@ -117,10 +119,10 @@ record StreamParts(Testbed testbed, TrialRunner runner, JavaClients clients, Sca
     warmUp(Kind.ETCD, EtcdDrivers.GRPC_SHARED_CHANNEL, Mix.SET, 4);
     warmUp(Kind.ETCD, EtcdDrivers.GRPC_SEPARATE_CHANNELS, Mix.GET, 4);
     warmUp(Kind.FLOTILLA, FlotillaDrivers.NATIVE_GRPC_SEPARATE, Mix.SET, 4);
-    compare(Experiment.SHARED_WRITES, true, Mix.SET);
-    compare(Experiment.SHARED_READS, true, Mix.GET);
-    compare(Experiment.SEPARATE_WRITES, false, Mix.SET);
-    compare(Experiment.SEPARATE_READS, false, Mix.GET);
+    compare(Experiment.SHARED_WRITES, /* isShared= */ true, Mix.SET);
+    compare(Experiment.SHARED_READS, /* isShared= */ true, Mix.GET);
+    compare(Experiment.SEPARATE_WRITES, /* isShared= */ false, Mix.SET);
+    compare(Experiment.SEPARATE_READS, /* isShared= */ false, Mix.GET);
     List<Candidate> singleClient = new ArrayList<>();
     for (Competitor competitor : COMPETITORS) {
       // One request in flight, in a closed loop (rate 0), after an unmeasured 0.1 seconds.

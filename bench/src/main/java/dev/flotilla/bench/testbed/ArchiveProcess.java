@@ -13,6 +13,7 @@ import java.util.Map;
  * A running continuous backup service ({@code flotilla backup run}), whose impact on clients a
  * benchmark measures.
  *
+ * @param testbed starts and owns all processes of the benchmark
  * @param target the service's backup directory, which is on the same disk as the nodes
  */
 public record ArchiveProcess(
@@ -28,6 +29,7 @@ public record ArchiveProcess(
       throws IOException, InterruptedException {
     Processes processes = testbed.newProcesses("archive");
     Path target = processes.directory().resolve("target");
+    // The spool is the directory in which log segments await upload.
     String spool = "--spool=" + processes.directory().resolve("spool");
     List<String> command = testbed.command(cluster, "backup", "run", target.toString(), spool);
     ArchiveProcess service =

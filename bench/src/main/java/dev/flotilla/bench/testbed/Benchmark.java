@@ -45,6 +45,7 @@ public abstract class Benchmark implements Callable<Integer> {
       List.of("results.jsonl", "against.jsonl", "against-2.jsonl");
   private static final List<String> LOG_PREFIXES = List.of("this   ", "other  ", "third  ");
 
+  /** The paths of this checkout ({@code root}) and of the directory for the servers' data. */
   protected final BenchWorkspace workspace;
 
   @Option(

@@ -105,6 +105,7 @@ public final class Builds implements AutoCloseable {
     Build build = all.get(index);
     Testbed testbed = build.testbed;
     try {
+      // Wait until this build may run. With advance(), it later yields to the other builds.
       scheduler.await(index);
       testbed.log.print("== %s", name);
       work.run(

@@ -119,7 +119,12 @@ public final class Deployment {
    */
   public LocalLoadClient.Config clientConfig(String drivers, int keys) {
     return new LocalLoadClient.Config(
-        drivers, servers.cluster(), servers.addresses(), keys, Scale.VALUE_BYTES, true);
+        drivers,
+        servers.cluster(),
+        servers.addresses(),
+        keys,
+        Scale.VALUE_BYTES,
+        /* loadsKeys= */ true);
   }
 
   /** Returns the host:port of Flotilla's balancer, or of another system's first server. */

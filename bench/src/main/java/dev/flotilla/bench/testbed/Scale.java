@@ -21,7 +21,7 @@ public record Scale(int rounds, boolean quick) {
     return quick ? 2 : full;
   }
 
-  /** Returns the count, as of keys, to use in place of a full run's. */
+  /** Returns the number of items, such as keys, to use where a full run uses {@code full}. */
   public int reduceIfQuick(int full) {
     return quick ? Math.ceilDiv(full, QUICK_DIVISOR) : full;
   }

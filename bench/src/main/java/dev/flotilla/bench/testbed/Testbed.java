@@ -67,7 +67,12 @@ public final class Testbed implements AutoCloseable {
    */
   public final ControlGroups cgroups = new ControlGroups();
 
+  /**
+   * The paths of the directory for all data ({@code work}), and of the checkout that {@link
+   * Kind#BASELINE} runs.
+   */
   private final BenchWorkspace workspace;
+
   private final int memoryMib;
 
   // These are concurrent, because the shutdown hook and other builds read them from other threads.
@@ -166,10 +171,16 @@ public final class Testbed implements AutoCloseable {
    */
   public LoadClient startWriteClient(Deployment flotilla, int valueBytes) throws IOException {
     ServerStarter.Servers servers = flotilla.servers;
+    // A driver is the load generator's client for one kind of database.
     String drivers = FlotillaDrivers.class.getName();
     LocalLoadClient.Config config =
         new LocalLoadClient.Config(
-            drivers, servers.cluster(), servers.addresses(), Scale.KEYS, valueBytes, false);
+            drivers,
+            servers.cluster(),
+            servers.addresses(),
+            Scale.KEYS,
+            valueBytes,
+            /* loadsKeys= */ false);
     return startClient(flotilla, environment.flotillaClassPath(), config);
   }
 

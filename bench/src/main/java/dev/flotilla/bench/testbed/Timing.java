@@ -33,7 +33,7 @@ public final class Timing {
 
   /** Returns the size of a full run with these rounds, as opposed to a quick smoke test. */
   public Scale scale() {
-    return new Scale(rounds, false);
+    return new Scale(rounds, /* quick= */ false);
   }
 
   /** Returns the length of a trial, rounded up to whole seconds. */

@@ -88,6 +88,10 @@ record ClosedLoopLoad(
     return LocalLoadClient.toReading(result, leadInSeconds).withFailures(failed.failureCount());
   }
 
+  /**
+   * Adapts the sender to a driver (the load generator's interface to a database), and records all
+   * failures.
+   */
   private Driver driver(int connections, Stats failed) {
     return new CallbackDriver(
         connections,

@@ -43,9 +43,11 @@ final class FlotillaLoads implements AutoCloseable {
     List<String> addresses = cluster.servers.addresses();
     // The first address is the balancer's.
     List<String> nodes = addresses.subList(1, addresses.size());
-    // Preload over the native gRPC protocol, with one thread, shared connections and a fixed seed.
+    // Preload through drivers (the load generator's clients) that call the leaders directly, with
+    // one thread, shared connections and a fixed seed.
     try (NativeDrivers drivers =
-        new NativeDrivers(cluster.servers.cluster(), nodes, 1, false, SystemDrivers.TIMEOUT)) {
+        new NativeDrivers(
+            cluster.servers.cluster(), nodes, 1, /* separate= */ false, SystemDrivers.TIMEOUT)) {
       pairs = new KeyPairs(keys, number -> drivers.groupOf(dataset.key(number)));
       new LoadRun(_ -> {}, System::nanoTime).load(drivers, 1, OperationSource.everyKey(dataset, 1));
     }

@@ -192,6 +192,7 @@ public final class TransactionsBenchmark extends Benchmark {
         }
         List<Sample> samples = measureRounds(runner, cluster, part.experiment, each.getValue());
         if (part == Part.CONTENTION) {
+          // Verify that the transfers have preserved the total balance.
           flotilla.contendedAccounts.audit(flotilla.store);
           testbed.log.print("the total of the ten accounts is right");
         }
@@ -215,6 +216,7 @@ public final class TransactionsBenchmark extends Benchmark {
           String name =
               "%s, %s, pass %s"
                   .formatted(RunLog.label(part.getKey()), RunLog.label(load.subject()), pass);
+          // run() takes the seconds of unmeasured load, and then those of measured load.
           runner.warmUp(cluster, name, WARM_UP_SLICE_SECONDS, _ -> load.loop().run(0, seconds));
         }
       }
@@ -241,6 +243,7 @@ public final class TransactionsBenchmark extends Benchmark {
       throws IOException, InterruptedException {
     double warmUp = timing.warmup * COMPETITOR_WARM_UP_FRACTION;
     try (TransferComparison systems = new TransferComparison(book, runner, timing, testbed.log)) {
+      // Adding a system warms it up for the given seconds, and then pauses its processes.
       systems.add(Subject.FLOTILLA, flotilla.cluster(), flotilla, timing.seconds);
       if (installedSystems.contains(ETCD)) {
         Deployment members = testbed.get(Kind.ETCD);

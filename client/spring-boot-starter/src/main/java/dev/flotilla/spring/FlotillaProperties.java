@@ -72,10 +72,10 @@ public record FlotillaProperties(
         tls,
         null,
         null,
-        false,
+        /* throughBalancers= */ false,
         "",
         Map.of(),
-        new Sessions(true));
+        new Sessions(/* enabled= */ true));
   }
 
   /** Returns a description that omits the token. */

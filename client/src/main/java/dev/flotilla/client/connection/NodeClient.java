@@ -96,7 +96,14 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
         int maxBackoffMillis,
         int maxUnanswered,
         int idleMillis) {
-      this(clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, false, false);
+      this(
+          clusterId,
+          maxRequestBytes,
+          maxBackoffMillis,
+          maxUnanswered,
+          idleMillis,
+          /* control= */ false,
+          /* internal= */ false);
     }
 
     /**
@@ -112,7 +119,13 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
      */
     public Options forControl() {
       return new Options(
-          clusterId, maxRequestBytes, maxBackoffMillis, maxUnanswered, idleMillis, true, true);
+          clusterId,
+          maxRequestBytes,
+          maxBackoffMillis,
+          maxUnanswered,
+          idleMillis,
+          /* control= */ true,
+          /* internal= */ true);
     }
 
     /**
@@ -577,7 +590,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     if (open != null) {
       open.abandon();
     }
-    failSent(false, "this client was closed");
+    failSent(/* refused= */ false, "this client was closed");
     drain();
   }
 }

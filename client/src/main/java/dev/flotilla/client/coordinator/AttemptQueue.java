@@ -130,7 +130,7 @@ public final class AttemptQueue {
     /** Releases the shared keys. Call when the attempt will send no more Commits. */
     void releaseSharedKeys() {
       synchronized (AttemptQueue.this) {
-        release(this, false);
+        release(this, /* withLocks= */ false);
       }
       startGranted();
     }
@@ -142,7 +142,7 @@ public final class AttemptQueue {
     public void end() {
       Cancellable armed;
       synchronized (AttemptQueue.this) {
-        release(this, true);
+        release(this, /* withLocks= */ true);
         armed = timeout;
       }
       if (armed != null) {

@@ -117,9 +117,9 @@ public final class Coordinator implements TxnService {
 
   /**
    * Releases the reservations of an optimistic transaction: advisory locks ("claims" on the wire)
-   * that keep it from starving. Each group with a part of the plan is sent a read of no keys, whose
-   * {@code endsClaims} flag requests the release. The responses are ignored, because reservations
-   * soon expire anyway.
+   * that keep it from starving. The plan splits the transaction's operations into one part per
+   * group. Each of those groups is sent a read of no keys, whose {@code endsClaims} flag requests
+   * the release. The responses are ignored, because reservations soon expire anyway.
    */
   private CompletableFuture<KvAnswer> releaseReservations(TxnPlan plan, long timeoutNanos) {
     Snapshot.Builder end = plan.withReservation(Snapshot.newBuilder().setEndsClaims(true));
@@ -127,7 +127,9 @@ public final class Coordinator implements TxnService {
     return CompletableFuture.allOf(
             plan.parts(router.slots()).stream()
                 .map(part ->
-                    router.execute(StepRequest.of(end, part.firstSlot(), false), deadlineNanos))
+                    router.execute(
+                        StepRequest.of(end, part.firstSlot(), /* largeAnswer= */ false),
+                        deadlineNanos))
                 .toArray(CompletableFuture[]::new))
         .thenApply(unused -> new KvAnswer.Committed(0, 0, List.of()));
   }

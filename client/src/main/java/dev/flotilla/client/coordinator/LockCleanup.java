@@ -97,7 +97,8 @@ record LockCleanup(StepRouter router) {
       // One group owns all the slots, so the first can route the request. The argument false
       // declares that the response is small.
       StepRequest step =
-          StepRequest.of(command.apply(items), slotOf.applyAsInt(items.getFirst()), false);
+          StepRequest.of(
+              command.apply(items), slotOf.applyAsInt(items.getFirst()), /* largeAnswer= */ false);
       return router
           .execute(step, deadlineNanos)
           .thenCompose(answer -> {

@@ -107,10 +107,12 @@ final class PerGroupRead {
       }
       RetryReason retryReason = answer.retryReason();
       if (retryReason != null) {
+        // Count the retry and its reason in the metrics.
         deadline.recordRejection(answer.group(), retryReason);
         if (retryReason == RetryReason.KEY_LOCKED && isLockWaitOver()) {
           return CompletableFuture.completedFuture(Optional.empty());
         }
+        // The failure to report if no time is left for a retry.
         blocked = plan.blockedFailure(answer, retryReason);
         retries.add(unread);
       } else if (answer.isKeyReserved()) {

@@ -47,8 +47,12 @@ final class SnapshotCall {
   /** Sends each request to its group's leader. */
   private final StepRouter router;
 
+  /** The read's operations, which {@code parts} splits by group. */
   private final TxnPlan plan;
+
+  /** Sends requests with the remaining timeout, and backs off between retries. */
   private final TxnDeadline deadline;
+
   private final long startNanos;
   private int failures;
 
@@ -84,11 +88,11 @@ final class SnapshotCall {
     List<TxnPart> parts = plan.parts(router.slots());
     return runRound(
         parts,
-        false,
+        /* stampsOnly= */ false,
         first ->
             parts.size() == 1
                 ? buildAnswer(parts, first)
-                : runRound(parts, true, second -> compare(parts, first, second)));
+                : runRound(parts, /* stampsOnly= */ true, second -> compare(parts, first, second)));
   }
 
   /**

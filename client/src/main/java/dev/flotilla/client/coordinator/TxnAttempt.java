@@ -66,7 +66,10 @@ final class TxnAttempt {
   private final TxnPlan plan;
 
   private final TxnIdentity identity;
+
+  /** Sends the steps within the transaction's timeout, and backs off between their retries. */
   private final TxnDeadline deadline;
+
   private final Attempt id;
   private final @Nullable Claim reservation;
   private final TxnPart primaryPart;
@@ -197,6 +200,7 @@ final class TxnAttempt {
         fault = results.failureAnswer(answer);
       }
     }
+    // Fail if the values that all groups returned exceed the size limit of one response.
     recordFailure(results.sizeLimitFailure());
     if (failure != null) {
       return commit(); // see rule 1 in the class comment
@@ -223,6 +227,7 @@ final class TxnAttempt {
 
   private CompletableFuture<Result> commit() {
     Command.Builder command = Command.newBuilder().setCommit(commitMessage());
+    // This fails if the retry session has no free sequence number.
     if (!identity.addTo(command)) {
       return end(
           plan.localFailure(
@@ -241,7 +246,7 @@ final class TxnAttempt {
           // timeout and resend the Commit. All copies have the same sequence number, so at most one
           // takes effect.
           return inDoubt && deadline.extendWhileInDoubt()
-              ? waitOrGiveUp(true, (Failed) answer, this::commit)
+              ? waitOrGiveUp(/* waits= */ true, (Failed) answer, this::commit)
               : end((Failed) answer);
         });
   }
@@ -297,7 +302,8 @@ final class TxnAttempt {
       String message = "the transaction was too slow to keep its locks";
       Failed fenced =
           Failed.notApplied(answer.group(), answer.term(), FailureCode.TIMEOUT, message);
-      return CompletableFuture.completedFuture(new Result(fenced, true, result.getFence()));
+      return CompletableFuture.completedFuture(
+          new Result(fenced, /* retryable= */ true, result.getFence()));
     }
     KvAnswer commitAnswer = results.commitAnswer(primaryPart, answer);
     if (!(commitAnswer instanceof Failed)) {
@@ -311,6 +317,7 @@ final class TxnAttempt {
   // ---- lock conflicts and slot migrations ----
 
   private Failed recordConflict(StepAnswer refused, RetryReason retryReason) {
+    // As with a Lamport clock, observing a ballot advances the coordinator's own.
     coordinator.ballots.observe(refused.result().getLocked().getAttempt().getBallot());
     deadline.recordRejection(refused.group(), retryReason);
     return plan.blockedFailure(refused, retryReason);
@@ -340,11 +347,11 @@ final class TxnAttempt {
       boolean waits, Failed blocked, Supplier<CompletableFuture<Result>> retry) {
     return waits
         ? deadline.backOff().thenCompose(hasTime -> hasTime ? retry.get() : end(blocked))
-        : CompletableFuture.completedFuture(new Result(blocked, true, 0));
+        : CompletableFuture.completedFuture(new Result(blocked, /* retryable= */ true, 0));
   }
 
   private static CompletableFuture<Result> end(KvAnswer answer) {
-    return CompletableFuture.completedFuture(new Result(answer, false, 0));
+    return CompletableFuture.completedFuture(new Result(answer, /* retryable= */ false, 0));
   }
 
   // ---- Resolve ----

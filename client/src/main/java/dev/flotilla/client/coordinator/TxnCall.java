@@ -97,7 +97,7 @@ final class TxnCall {
     } else {
       afterRead(
           plan.isPerGroupRead()
-              ? new PerGroupRead(router, plan, deadline, true).run()
+              ? new PerGroupRead(router, plan, deadline, /* mayLock= */ true).run()
               : new SnapshotCall(router, plan, deadline).run());
     }
     return answer;
@@ -185,7 +185,7 @@ final class TxnCall {
     var unused =
         CompletableFuture.completedFuture(attempt)
             .thenCompose(TxnAttempt::run)
-            .exceptionally(error -> new Result(internalError(error), false, 0))
+            .exceptionally(error -> new Result(internalError(error), /* retryable= */ false, 0))
             .thenAccept(result -> {
               inDoubt |= attempt.isInDoubt();
               // The locks are released before responding, because the caller's next request may use
@@ -199,7 +199,7 @@ final class TxnCall {
                 retry(result, attempt.hasLocked());
               } else if (plan.isPerGroupRead() && isTooLarge(result.answer())) {
                 // Read again, this time without the fallback to a locking read.
-                afterRead(new PerGroupRead(router, plan, deadline, false).run());
+                afterRead(new PerGroupRead(router, plan, deadline, /* mayLock= */ false).run());
               } else {
                 finish(result.answer());
               }
@@ -243,6 +243,7 @@ final class TxnCall {
           .finished(plan.writes() ? Op.TXN : Op.SNAPSHOT, result, router.now() - startNanos);
       router.events().transactionEnded(path, result);
     } finally {
+      // Release the sequence number, because no further Commit will be sent.
       identity.end();
       answer.complete(result);
     }
@@ -262,6 +263,8 @@ final class TxnCall {
               OutcomeCode.UNKNOWN,
               message + last.message());
     }
+    // The group has dropped its deduplication state for this sequence number. If the router
+    // assigned the number, no earlier call can have committed with it.
     if (last.code() == FailureCode.SESSION_EXPIRED) {
       String message = "too many newer commands overtook this one";
       return identity.isRouterAssigned()

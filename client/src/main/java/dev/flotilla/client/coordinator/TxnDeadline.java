@@ -88,11 +88,11 @@ final class TxnDeadline {
   }
 
   /**
-   * Returns whether to retry. While no Commit is in doubt (the argument {@code false}), the retry
-   * policy decides. After that, only the deadline ends the retries.
+   * Returns whether to retry. The retry policy decides until a Commit is in doubt. After that, only
+   * the deadline ends the retries.
    */
   boolean mayRetry() {
-    return inDoubt || retryPolicy.mayRetry(false);
+    return inDoubt || retryPolicy.mayRetry(/* inDoubt= */ false);
   }
 
   CompletableFuture<GroupAnswer> send(StepRequest step) {

@@ -119,6 +119,7 @@ final class TxnPlan {
     return writes() ? reservation : null;
   }
 
+  /** Adds the reservation, if any, to a step of a read-only transaction. */
   Snapshot.Builder withReservation(Snapshot.Builder read) {
     return reservation == null ? read : read.setClaim(reservation);
   }
@@ -158,6 +159,7 @@ final class TxnPlan {
     return valueLimit;
   }
 
+  /** Returns whether the response may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}. */
   boolean largeAnswer() {
     return largeAnswer;
   }

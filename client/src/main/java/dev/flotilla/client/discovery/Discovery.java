@@ -138,7 +138,7 @@ public final class Discovery {
           new DiscoveryException(
               "%s belongs to cluster '%s', not to '%s'"
                   .formatted(source, layout.getClusterId(), clusterId),
-              true));
+              /* otherCluster= */ true));
     } else {
       found.complete(Layout.of(layout));
     }

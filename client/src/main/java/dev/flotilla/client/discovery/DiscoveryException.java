@@ -17,7 +17,7 @@ public final class DiscoveryException extends Exception {
   private final boolean otherCluster;
 
   DiscoveryException(String message) {
-    this(message, false);
+    this(message, /* otherCluster= */ false);
   }
 
   DiscoveryException(String message, boolean otherCluster) {

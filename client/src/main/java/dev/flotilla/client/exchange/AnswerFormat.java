@@ -38,7 +38,7 @@ public final class AnswerFormat {
 
   /** Encodes the failure of a call that had no effect. */
   public static Answer.Builder refusal(FailureCode code, String message) {
-    return failure(code, false, message);
+    return failure(code, /* outcomeUnknown= */ false, message);
   }
 
   static Answer.Builder failure(FailureCode code, boolean outcomeUnknown, String message) {
@@ -146,7 +146,8 @@ public final class AnswerFormat {
   }
 
   private static KeyList.Builder list(KvAnswer.Keys page) {
-    // messagesPerDelete estimates the watch messages that deleting one listed key would cause.
+    // messagesPerDelete estimates how many messages a watching client would receive if one listed
+    // key were deleted.
     KeyList.Builder list = KeyList.newBuilder().setMessagesPerDelete(page.messagesPerDelete());
     for (KvAnswer.Key key : page.keys()) {
       KeyInfo.Builder info =
@@ -193,7 +194,7 @@ public final class AnswerFormat {
           list.getKeysList().stream().map(AnswerFormat::key).toList(),
           list.hasNext() ? list.getNext() : null,
           1,
-          false,
+          /* frozen= */ false,
           list.getMessagesPerDelete());
     }
     KeyResult key = answer.getKey();

@@ -96,10 +96,10 @@ public final class BalancerService implements KvService, MvccService {
    */
   public CompletableFuture<Optional<KvAnswer.Failed>> fetchLayout(CallOptions options) {
     Call.Builder describe = Call.newBuilder().setDescribe(Describe.getDefaultInstance());
-    return send(LAYOUT_REQUESTS, describe, false, options)
+    return send(LAYOUT_REQUESTS, describe, /* isWrite= */ false, options)
         .thenApply(answer -> {
           if (!answer.hasDescription()) {
-            return Optional.of(AnswerFormat.decodeFailure(answer, false));
+            return Optional.of(AnswerFormat.decodeFailure(answer, /* isWrite= */ false));
           }
           Layout described = Layout.of(answer.getDescription().getLayout());
           layout = described;
@@ -146,12 +146,16 @@ public final class BalancerService implements KvService, MvccService {
   private CompletableFuture<KvAnswer> probe(int group, CallOptions options) {
     return execute(
             new MvccRequest.Read(
-                group, HistoryReader.REVISION_RANGE_QUERY, Consistency.LINEARIZABLE, 0, false),
+                group,
+                HistoryReader.REVISION_RANGE_QUERY,
+                Consistency.LINEARIZABLE,
+                0,
+                /* large= */ false),
             options)
         .thenApply(answer ->
             answer instanceof KvAnswer.Failed failed
                 ? failed
-                : new KvAnswer.Written(group, answer.term(), 0, false));
+                : new KvAnswer.Written(group, answer.term(), 0, /* existed= */ false));
   }
 
   @Override
@@ -191,11 +195,16 @@ public final class BalancerService implements KvService, MvccService {
       CallOptions options,
       Function<WatchPosition, T> found,
       Function<KvAnswer.Failed, T> failed) {
-    return send(ALL_GROUPS, Call.newBuilder().setPosition(CallFormat.range(keys)), false, options)
+    return send(
+            ALL_GROUPS,
+            Call.newBuilder().setPosition(CallFormat.range(keys)),
+            /* isWrite= */ false,
+            options)
         .thenApply(answer ->
             WatchPosition.parse(answer.getUpdate().getPosition())
                 .map(found)
-                .orElseGet(() -> failed.apply(AnswerFormat.decodeFailure(answer, false))));
+                .orElseGet(
+                    () -> failed.apply(AnswerFormat.decodeFailure(answer, /* isWrite= */ false))));
   }
 
   /**
@@ -204,10 +213,10 @@ public final class BalancerService implements KvService, MvccService {
   public CompletableFuture<Optional<KvAnswer.Failed>> authorizeDeletion(
       KeyInterval prefix, CallOptions options) {
     Call.Builder call = Call.newBuilder().setBeginDeletion(CallFormat.range(prefix));
-    return send(ALL_GROUPS, call, false, options)
+    return send(ALL_GROUPS, call, /* isWrite= */ false, options)
         .thenApply(answer -> {
           KvAnswer.Failed failed =
-              answer.hasFailure() ? AnswerFormat.decodeFailure(answer, false) : null;
+              answer.hasFailure() ? AnswerFormat.decodeFailure(answer, /* isWrite= */ false) : null;
           // A balancer before release 0.6 does not know the call.
           return failed == null || failed.code() == KvAnswer.FailureCode.BAD_REQUEST
               ? Optional.empty()
@@ -242,7 +251,7 @@ public final class BalancerService implements KvService, MvccService {
       WatchPosition from,
       @Nullable WatchPosition awaited,
       KeyWatch.Listener listener) {
-    return watch(keys, from, awaited, false, listener);
+    return watch(keys, from, awaited, /* namesOnly= */ false, listener);
   }
 
   private RemoteWatch watch(

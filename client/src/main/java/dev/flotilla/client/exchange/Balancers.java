@@ -193,7 +193,8 @@ public final class Balancers implements AutoCloseable {
     try {
       return checkedToken(supplier.get());
     } catch (RuntimeException e) {
-      throw new ExchangeException(FailureCode.UNAVAILABLE, false, "there is no token: " + e);
+      throw new ExchangeException(
+          FailureCode.UNAVAILABLE, /* outcomeUnknown= */ false, "there is no token: " + e);
     }
   }
 
@@ -204,12 +205,16 @@ public final class Balancers implements AutoCloseable {
       case 401, 403 ->
           new ExchangeException(
               FailureCode.FORBIDDEN,
-              false,
+              /* outcomeUnknown= */ false,
               detail.startsWith("permission denied") ? detail : "permission denied: " + detail);
       case 413 ->
           new ExchangeException(
-              FailureCode.TOO_LARGE, false, "the request is too large for " + address);
-      case 429 -> new ExchangeException(FailureCode.OVERLOADED, false, address + " is overloaded");
+              FailureCode.TOO_LARGE,
+              /* outcomeUnknown= */ false,
+              "the request is too large for " + address);
+      case 429 ->
+          new ExchangeException(
+              FailureCode.OVERLOADED, /* outcomeUnknown= */ false, address + " is overloaded");
       default -> {
         String reason =
             switch (status) {

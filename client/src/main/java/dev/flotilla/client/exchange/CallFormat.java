@@ -171,8 +171,9 @@ public final class CallFormat {
         && op.hasPut()
         && !op.getPut().hasCondition()
         && op.getPut().getEditsCount() == 0) {
-      // A fast path for puts without nested messages (a condition, or edits of a collection's
-      // pages): an import sends millions, and the generic traversal uses reflection.
+      // A fast path for puts without nested messages (a condition, or edits to the B+tree pages
+      // that store a Redis collection): an import sends millions, and the generic traversal uses
+      // reflection.
       return !op.getUnknownFields().isEmpty() || !op.getPut().getUnknownFields().isEmpty();
     }
     if (value instanceof List<?> repeated) {

@@ -66,7 +66,13 @@ final class CallQueue {
   }
 
   private final Mode mode;
+
+  /**
+   * The HTTP client, which uses one of the configured balancers until it fails over to the next.
+   * Its {@code start} runs a blocking task on another thread.
+   */
   private final Balancers balancers;
+
   private final AtomicReference<ExchangeHeader> header;
   private final TaskLoop loop;
   private final RouterEvents events;
@@ -121,7 +127,7 @@ final class CallQueue {
   }
 
   private static void refuse(PendingCall call, FailureCode code, String reason) {
-    call.attemptFailed(code, false, reason);
+    call.attemptFailed(code, /* outcomeUnknown= */ false, reason);
     call.giveUp();
   }
 
@@ -299,7 +305,10 @@ final class CallQueue {
     private void onUserChanged(String user) {
       header.updateAndGet(known -> known.toBuilder().setUser(user).build());
       failUnanswered(
-          new ExchangeException(FailureCode.UNAVAILABLE, false, "the client's user has changed"));
+          new ExchangeException(
+              FailureCode.UNAVAILABLE,
+              /* outcomeUnknown= */ false,
+              "the client's user has changed"));
     }
 
     private void end(ExchangeException cause) {

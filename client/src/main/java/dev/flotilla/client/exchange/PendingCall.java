@@ -91,7 +91,10 @@ final class PendingCall {
    */
   void requireSameUser(String nextUser) {
     if (maybeApplied && !nextUser.equals(user)) {
-      attemptFailed(FailureCode.UNAVAILABLE, true, "the client's user changed before a retry");
+      attemptFailed(
+          FailureCode.UNAVAILABLE,
+          /* outcomeUnknown= */ true,
+          "the client's user changed before a retry");
       giveUp();
     }
     user = nextUser;
@@ -100,7 +103,8 @@ final class PendingCall {
   /** Ends the call with the failure of its last attempt. */
   void giveUp() {
     if (inFlight) {
-      attemptFailed(FailureCode.TIMEOUT, true, "the balancer gave no answer in time");
+      attemptFailed(
+          FailureCode.TIMEOUT, /* outcomeUnknown= */ true, "the balancer gave no answer in time");
     }
     String message =
         maybeApplied && !reason.contains("effect")

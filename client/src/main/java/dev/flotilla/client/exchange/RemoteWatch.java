@@ -74,8 +74,8 @@ public final class RemoteWatch {
         if (!answer.hasUpdate()) {
           throw new ExchangeException(
               AnswerFormat.code(answer.getFailure()),
-              false,
-              AnswerFormat.decodeFailure(answer, false).message());
+              /* outcomeUnknown= */ false,
+              AnswerFormat.decodeFailure(answer, /* isWrite= */ false).message());
         }
         if (!awaitListener() || !deliver(answer.getUpdate())) {
           return true;

@@ -90,7 +90,7 @@ public record DirectFeeds(
       long startNanos = loop.nanoTime();
       loop.whenDone(
           // False omits the keys' previous values from the events.
-          reader.next(cursor, keys, false, options),
+          reader.next(cursor, keys, /* withPrevious= */ false, options),
           (result, ignored) -> {
             reading = false;
             if (closed) {

@@ -26,6 +26,7 @@ import java.util.concurrent.CompletableFuture;
  * normally.
  *
  * @param options the options for each request
+ * @param filter selects the kinds of event that the group returns
  */
 public record HistoryReader(
     MvccService service, int group, CallOptions options, EventFilter filter) {
@@ -60,12 +61,12 @@ public record HistoryReader(
   public record Cursor(long next, long index, boolean upToDate) {
     /** Returns a cursor just after the state that a group has reported. */
     public static Cursor after(MvccAnswer.Read state) {
-      return new Cursor(state.result().getRevision() + 1, state.index(), true);
+      return new Cursor(state.result().getRevision() + 1, state.index(), /* upToDate= */ true);
     }
 
     /** Returns a cursor at the given revision, which may be in the past. */
     public Cursor at(long revision) {
-      return new Cursor(revision, index, false);
+      return new Cursor(revision, index, /* upToDate= */ false);
     }
   }
 
@@ -106,7 +107,7 @@ public record HistoryReader(
     return service
         .execute(
             new MvccRequest.Read(
-                group, REVISION_RANGE_QUERY, Consistency.STALE, from.index + 1, false),
+                group, REVISION_RANGE_QUERY, Consistency.STALE, from.index + 1, /* large= */ false),
             pollOptions)
         .thenCompose(answer -> {
           if (!(answer instanceof MvccAnswer.Read state)
@@ -144,7 +145,9 @@ public record HistoryReader(
   private CompletableFuture<Result> readPage(ReadEvents query, long minIndex, List<Event> events) {
     Query request = Query.newBuilder().setEvents(query).build();
     return service
-        .execute(new MvccRequest.Read(group, request, Consistency.STALE, minIndex, true), options)
+        .execute(
+            new MvccRequest.Read(group, request, Consistency.STALE, minIndex, /* large= */ true),
+            options)
         .thenCompose(answer ->
             answer instanceof MvccAnswer.Read read
                 ? onPage(query, Math.max(minIndex, read.index()), events, read)
@@ -157,7 +160,7 @@ public record HistoryReader(
     if (result.getStatus() != Status.STATUS_OK) {
       return CompletableFuture.completedFuture(
           result.getStatus() == Status.STATUS_COMPACTED
-              ? new Compacted(new Cursor(result.getCompactRevision(), index, false))
+              ? new Compacted(new Cursor(result.getCompactRevision(), index, /* upToDate= */ false))
               : unanswered(answer));
     }
     EventPage page = result.getEvents();
@@ -190,6 +193,6 @@ public record HistoryReader(
             : "the group answered a query like a command";
     return new Unanswered(
         KvAnswer.Failed.unanswered(
-            group, answer.term(), FailureCode.BAD_REQUEST, false, message.strip()));
+            group, answer.term(), FailureCode.BAD_REQUEST, /* isWrite= */ false, message.strip()));
   }
 }

@@ -121,7 +121,8 @@ public final class KeyWatch {
   /**
    * The running query of all groups for the position of a new watch, or for the next position after
    * lost changes. An {@code EpochRound} repeats the query until all responses match one epoch
-   * (version) of the slot table.
+   * (version) of the slot table. Stopping the query completes it with the responses received so
+   * far.
    */
   private @Nullable EpochRound<MvccAnswer> positionQuery;
 
@@ -223,6 +224,7 @@ public final class KeyWatch {
         removeGroup(group, slots);
       }
     }
+    // groupEpochs() lists every group that has taken part in a migration, even if it was removed.
     for (int group : slots.groupEpochs().keySet()) {
       if (!groups.contains(group) && !isPast(group, slots.frozenIndex(group))) {
         reportLoss("group " + group + " was removed before its last changes were read");

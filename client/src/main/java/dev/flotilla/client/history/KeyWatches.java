@@ -37,7 +37,10 @@ public final class KeyWatches implements AutoCloseable {
   private static final long NEW_GROUP_TIMEOUT_NANOS = 250_000_000L;
 
   final TaskLoop loop;
+
+  /** The streams of key changes, one per group, from which the watches get their events. */
   private final Feeds feeds;
+
   private final MvccService service;
   private final LiveLayout layouts;
   private final CallOptions options;
@@ -147,7 +150,7 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   EpochRound<MvccAnswer> queryPositions() {
-    return queryPositions(options, true);
+    return queryPositions(options, /* retryFailures= */ true);
   }
 
   /**
@@ -188,7 +191,11 @@ public final class KeyWatches implements AutoCloseable {
   private CompletableFuture<MvccAnswer> readState(int group, CallOptions call) {
     return service.execute(
         new MvccRequest.Read(
-            group, HistoryReader.REVISION_RANGE_QUERY, Consistency.LINEARIZABLE, 0, false),
+            group,
+            HistoryReader.REVISION_RANGE_QUERY,
+            Consistency.LINEARIZABLE,
+            0,
+            /* large= */ false),
         call);
   }
 
@@ -203,6 +210,7 @@ public final class KeyWatches implements AutoCloseable {
     if (!layout.kvGroups().equals(groups) || moved != migratedGroupCount) {
       groups = layout.kvGroups();
       migratedGroupCount = moved;
+      // Each watch starts reading from added groups, and stops reading from removed ones.
       List.copyOf(open).forEach(KeyWatch::followLayout);
     }
   }

@@ -73,7 +73,7 @@ public final class MetaFollower implements AutoCloseable {
    * The position in the history: the first revision that the copy lacks (or 0 if there is no copy),
    * the highest log index seen, and whether all events up to that index have been read.
    */
-  private Cursor cursor = new Cursor(0, 0, false);
+  private Cursor cursor = new Cursor(0, 0, /* upToDate= */ false);
 
   /** Whether the initial read may be stale. Toggled on each retry, in case there is no leader. */
   private boolean anyReplica;
@@ -111,7 +111,8 @@ public final class MetaFollower implements AutoCloseable {
     // A replica serves a stale read only once it has applied the highest log index seen here, so
     // that the copy never goes back in time. The last argument allows a large response.
     MvccRequest read =
-        new MvccRequest.Read(group, query, consistency, anyReplica ? cursor.index() : 0, true);
+        new MvccRequest.Read(
+            group, query, consistency, anyReplica ? cursor.index() : 0, /* large= */ true);
     send(
         () -> service.execute(read, INITIAL_READ),
         answer -> {
@@ -129,7 +130,7 @@ public final class MetaFollower implements AutoCloseable {
   private void onPage(RangePages pages, RangeRequest page, MvccAnswer.Read answer) {
     backoff.reset();
     QueryResult result = answer.result();
-    cursor = new Cursor(0, Math.max(cursor.index(), answer.index()), false);
+    cursor = new Cursor(0, Math.max(cursor.index(), answer.index()), /* upToDate= */ false);
     Optional<RangeRequest> nextPage = pages.add(result.getRange());
     if (nextPage.isPresent()) {
       readAll(pages, nextPage.get());
@@ -147,7 +148,8 @@ public final class MetaFollower implements AutoCloseable {
   private void readHistory() {
     long startNanos = environment.ticker().nanoTime();
     send(
-        () -> history.next(cursor, KeyInterval.of(start, end), false, LONG_POLL),
+        () ->
+            history.next(cursor, KeyInterval.of(start, end), /* withPrevious= */ false, LONG_POLL),
         result -> {
           switch (result) {
             case HistoryReader.Batch batch -> {

@@ -60,8 +60,9 @@ public final class MetaLayout {
     return meta.get(key)
         .thenCompose(found -> {
           MetaCopy.Entry entry =
-              found.orElseThrow(
-                  () -> new MetaException(false, "the cluster is not initialised yet"));
+              found.orElseThrow(() ->
+                  new MetaException(
+                      /* outcomeUnknown= */ false, "the cluster is not initialised yet"));
           GroupLayout before = parse(GroupLayout.parser(), key, entry);
           // The same membership is written again when nodes have moved to other addresses.
           if (members.equals(before.getMembers()) || isOlder(members, before.getMembers())) {
@@ -73,7 +74,8 @@ public final class MetaLayout {
                       .ifRevision(key, entry.revision())
                       .put(key, after.toByteString()))
               .thenAccept(revision ->
-                  revision.orElseThrow(() -> new MetaException(false, key + " has just changed")));
+                  revision.orElseThrow(() ->
+                      new MetaException(/* outcomeUnknown= */ false, key + " has just changed")));
         });
   }
 
@@ -153,6 +155,7 @@ public final class MetaLayout {
               Math.max(Levels.V0_1, level.getLevel()),
               level.getMovesAllowed()));
       groups.forEach(group -> router.learn(group.getId(), group.getMembers()));
+      // The router's feature level now comes from the cluster, and is no longer a default.
       levels.markKnown();
     }
   }

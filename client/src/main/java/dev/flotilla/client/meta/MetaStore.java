@@ -80,7 +80,7 @@ public final class MetaStore {
   private CompletableFuture<QueryResult> read(Query query) {
     return service
         .execute(
-            new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, true),
+            new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, /* large= */ true),
             CallOptions.DEFAULT)
         .thenApply(answer ->
             switch (answer) {
@@ -185,7 +185,8 @@ public final class MetaStore {
 
   private static void check(Status status, String message) {
     if (status != Status.STATUS_OK) {
-      throw new MetaException(false, message.isEmpty() ? status.name() : message);
+      throw new MetaException(
+          /* outcomeUnknown= */ false, message.isEmpty() ? status.name() : message);
     }
   }
 

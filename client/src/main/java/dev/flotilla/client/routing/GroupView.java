@@ -56,7 +56,7 @@ public record GroupView(
    */
   public record Member(int node, String address, boolean voter) {
     public Member(int node, String address) {
-      this(node, address, true);
+      this(node, address, /* voter= */ true);
     }
   }
 }

@@ -33,7 +33,7 @@ public record Layout(
    * lowest, that of release 0.1, which is omitted on the wire.
    */
   public Layout(String clusterId, SlotTable slots, List<GroupView> groups) {
-    this(clusterId, slots, groups, Levels.V0_1, false);
+    this(clusterId, slots, groups, Levels.V0_1, /* movesAllowed= */ false);
   }
 
   /**

@@ -55,7 +55,9 @@ public final class CutCoordinator {
   /** Provides the monotonic clock and the timer. */
   private final RouterEnvironment environment;
 
+  /** The timeout of holds, which grows when a hold expires, and shrinks after a fast cut. */
   private final HoldLimit holdTimeout = new HoldLimit();
+
   private final AtomicBoolean running = new AtomicBoolean();
   private volatile long notBeforeNanos;
 
@@ -131,6 +133,7 @@ public final class CutCoordinator {
     CompletableFuture<SortedMap<Integer, Leader>> requestHolds(
         SortedSet<Integer> nodes, int limitMillis) {
       HoldRequest request = HoldRequest.newBuilder().setLimitMillis(limitMillis).build();
+      // Collects each leader's node and log end, and is done as soon as every group has a leader.
       LeaderAnswers answers = new LeaderAnswers(groups.keySet(), nodes.size());
       for (int node : nodes) {
         var _ =

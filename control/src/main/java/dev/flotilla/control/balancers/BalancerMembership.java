@@ -185,7 +185,7 @@ public final class BalancerMembership implements AutoCloseable {
     SortedMap<String, BalancerSummary> all = new TreeMap<>();
     known.statuses().forEach(each -> all.put(each.name(), each));
     if (!known.isAlive(self.getName())) {
-      all.put(self.getName(), known.status(self, true));
+      all.put(self.getName(), known.status(self, /* alive= */ true));
     }
     return List.copyOf(all.values());
   }
@@ -302,6 +302,10 @@ public final class BalancerMembership implements AutoCloseable {
     reconcile();
   }
 
+  /**
+   * Returns a builder of transactions on the current roster. Its {@code next} picks the most urgent
+   * one: taking a master name, marking a dead balancer as down, or deleting an expired record.
+   */
   private RosterChanges changes() {
     return new RosterChanges(roster(), self, wallMillis.getAsLong());
   }

@@ -6,9 +6,9 @@ import dev.flotilla.control.cluster.Finding.Runbook;
 import java.util.List;
 
 /**
- * Finds the balancer problems for a {@link Diagnosis}. All findings are warnings, because the
- * higher severity and the failing exit code of {@code flotilla status} are reserved for a group
- * that accepts no writes.
+ * Creates the findings (problems with their remedies) about balancers for a cluster's {@link
+ * Diagnosis}. All findings are warnings, because the higher severity and the failing exit code of
+ * {@code flotilla status} are reserved for a group that accepts no writes.
  */
 final class BalancerFindings {
   private BalancerFindings() {}

@@ -23,8 +23,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Polls the status of all nodes of a cluster, including nodes that it discovers in the responses.
- * The monitor has no timer, so the caller decides how often to poll. The previous view is kept to
- * supply the last known status of unreachable nodes. Thread-safe.
+ * The monitor has no timer, so the caller decides how often to poll. Each poll merges the
+ * responses, including the nodes' new events such as elections, into a {@link ClusterView}. The
+ * previous view is kept to supply the last known status of unreachable nodes. Thread-safe.
  */
 public final class ClusterMonitor {
   /** Maximum number of nodes per poll. */

@@ -91,7 +91,7 @@ final class ClusterViewBuilder {
     long since = last != null && last.answers() ? last.sinceMillis() : atMillis;
     String name =
         status.getName().isEmpty() ? fallbackNames.apply(status.getNode()) : status.getName();
-    return new Node(status.getNode(), name, address, true, since, "", status);
+    return new Node(status.getNode(), name, address, /* answers= */ true, since, "", status);
   }
 
   private void addUnreachable(String address, String reason) {
@@ -109,11 +109,12 @@ final class ClusterViewBuilder {
             .node(id)
             .orElseGet(() -> neverSeenNode(id, fallbackNames.apply(id), address, reason));
     long since = last.answers() ? atMillis : last.sinceMillis();
-    return new Node(id, last.name(), address, false, since, reason, last.status());
+    return new Node(id, last.name(), address, /* answers= */ false, since, reason, last.status());
   }
 
   private Node neverSeenNode(int id, String name, String address, String reason) {
-    return new Node(id, name, address, false, atMillis, reason, NodeStatus.getDefaultInstance());
+    return new Node(
+        id, name, address, /* answers= */ false, atMillis, reason, NodeStatus.getDefaultInstance());
   }
 
   ClusterView view() {
@@ -141,8 +142,8 @@ final class ClusterViewBuilder {
             .findFirst()
             .orElse(previous.cluster());
     List<ClusterEvent> events = events(groups, hasAcceptedWrites);
-    // The last four components (desired state, quotas, rejected commands and balancers) are filled
-    // in later.
+    // The last four components, such as the storage quotas and the list of balancers, do not come
+    // from the status poll, and start empty.
     return new ClusterView(
         atMillis, cluster, groups, all, events, null, List.of(), List.of(), List.of());
   }
@@ -193,7 +194,13 @@ final class ClusterViewBuilder {
     for (HostedReplica other : hosted.values()) {
       // A replica that was unreachable when it was removed does not know of its removal.
       State state = state(other);
-      nonMembers.add(member(other, state.isActive() ? State.REMOVED : state, false, false, leader));
+      nonMembers.add(
+          member(
+              other,
+              state.isActive() ? State.REMOVED : state,
+              /* voter= */ false,
+              /* leaving= */ false,
+              leader));
     }
     boolean membershipChanging = hasMembership && !newest.getMembershipSettled();
     Group group =

@@ -24,7 +24,8 @@ import java.util.stream.Stream;
 /**
  * A cluster's problems and their remedies, as shown by the command line, the readiness probe and
  * the dashboard. A diagnosis is a pure function of a {@link ClusterView}, the result of polling
- * every node's status.
+ * every node's status. A {@link Finding} is one problem, and its subjects are the groups or nodes
+ * that its cause refers to.
  *
  * @param findings the problems, most severe first; empty if the cluster is healthy
  * @param lostShare the fraction of all keys whose group accepts no writes, or 0 if the groups'
@@ -89,7 +90,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   private static final class Examination {
     private final ClusterView view;
+
+    /** Finds the nodes that are running, but slow or partly unreachable. */
     private final HealthFindings health;
+
     private final List<Finding> findings = new ArrayList<>();
 
     /** Stopped nodes already mentioned in a finding about a group. */

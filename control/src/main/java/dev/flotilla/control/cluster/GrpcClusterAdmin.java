@@ -41,7 +41,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private final Program caller;
 
   public GrpcClusterAdmin(Network network) {
-    this(network, false);
+    this(network, /* balancer= */ false);
   }
 
   /**

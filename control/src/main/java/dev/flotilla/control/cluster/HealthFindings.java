@@ -14,7 +14,8 @@ import java.util.Optional;
 
 /**
  * Finds gray failures (nodes that are running but slow or partly unreachable) for a {@link
- * Diagnosis}. The cluster gives each node a health score by comparing its metrics with the other
+ * Diagnosis}, the cluster's health report. A {@link Finding} is one problem in that report, with
+ * its remedy. The cluster gives each node a health score by comparing its metrics with the other
  * nodes'. A node is {@code slow} while its score is low, and {@code degraded} once that has
  * persisted. Phrases list their singular and plural forms as {@code {it|they}}.
  */

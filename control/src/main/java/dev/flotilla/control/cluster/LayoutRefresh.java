@@ -37,6 +37,7 @@ public final class LayoutRefresh implements AutoCloseable {
   /** Provides the timer. */
   private final RouterEnvironment environment;
 
+  /** Catches and reports the failure of a poll, so that the next one still runs. */
   private final PeriodicTask pollTask;
 
   // These fields need no lock: only one request is in flight at a time, and only its callback uses

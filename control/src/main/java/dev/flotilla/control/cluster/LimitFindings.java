@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Reports Redis commands that recently exceeded a limit, as part of a {@link Diagnosis}. These
- * findings are only warnings, because the cluster still serves all other commands.
+ * Reports Redis commands that were recently refused for exceeding a limit. Each becomes a finding
+ * (a problem with its remedy) in the cluster's {@link Diagnosis}. These findings are only warnings,
+ * because the cluster still serves all other commands.
  */
 final class LimitFindings {
   private static final int MAX_SHOWN_KEY_BYTES = 200;

@@ -21,7 +21,8 @@ import java.util.function.Function;
 /**
  * Finds the problems in a {@link Diagnosis} that do not affect clients yet: groups without fault
  * tolerance, group clocks that are ahead of the wall clock, overdue backups and failing background
- * tasks. A group's clock is the replicated time by which its keys expire. Phrases list their
+ * tasks. A {@link Finding} is one such problem, with its remedy and its section of the operators'
+ * runbook. A group's clock is the replicated time by which its keys expire. Phrases list their
  * singular and plural forms as {@code {it|they}}.
  */
 final class MaintenanceFindings {

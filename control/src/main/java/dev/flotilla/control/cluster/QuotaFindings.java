@@ -7,9 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Finds the problems with storage quotas (limits on the bytes under a key prefix) for a {@link
- * Diagnosis}. A full quota is only a warning, because the quota is working as intended and the
- * cluster still serves all other keys.
+ * Creates the findings (problems with their remedies) about storage quotas for a cluster's {@link
+ * Diagnosis}. A quota limits the bytes under a key prefix. A full quota is only a warning, because
+ * the quota is working as intended and the cluster still serves all other keys.
  */
 final class QuotaFindings {
   /**

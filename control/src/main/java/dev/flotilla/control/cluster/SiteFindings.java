@@ -17,9 +17,9 @@ final class SiteFindings {
   private SiteFindings() {}
 
   /**
-   * Returns the findings. Each has a severity, the affected groups, the groups or nodes that its
-   * text is about, a cause, a remedy, suggested commands, a runbook section, and a start time (0 if
-   * unknown).
+   * Returns one finding per problem. Each has a severity, the affected groups, the groups or nodes
+   * that its text is about, a cause, a remedy, suggested commands, a runbook section, and a start
+   * time (0 if unknown).
    */
   static List<Finding> of(ClusterView view) {
     List<Finding> findings = new ArrayList<>();

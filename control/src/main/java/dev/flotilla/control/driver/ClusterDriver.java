@@ -208,6 +208,8 @@ public final class ClusterDriver implements AutoCloseable {
     long nowMillis = wallMillis.getAsLong();
     Plan plan = Planner.plan(baseState, reports, health.view(), nowMillis);
     placement.listener().onPlan(plan, baseState);
+    // The round collects into one write the replica moves and leadership transfers that start or
+    // end now.
     PlacementRound round = new PlacementRound(baseState, reports, nowMillis);
     round.start(plan);
     leaderMoves.advance(baseState, reports, nowNanos, round);

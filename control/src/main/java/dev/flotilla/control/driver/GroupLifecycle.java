@@ -17,7 +17,8 @@ import java.util.concurrent.TimeUnit;
  * Advances groups through their lifecycle. A bootstrapping ({@code FOUNDING}) group is activated
  * once it serves requests, which adds it to the consistent-hash ring that assigns the slots. A
  * draining group is removed once all its slots have migrated away. A "move" is a pending transfer
- * of slots, of a replica or of a leadership.
+ * of slots, of a replica or of a leadership. A group's spec is its desired state in the cluster's
+ * metadata, and {@link NodeReports} hold the status that each node last reported.
  */
 final class GroupLifecycle {
   /** How long a drained group is kept, so that watches can read its last changes. */

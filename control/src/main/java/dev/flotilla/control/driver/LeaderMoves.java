@@ -48,7 +48,7 @@ final class LeaderMoves {
       if (leader != null && leader.getTerm() > move.getTerm()) {
         round.endStep(PlanStep.ofLeaderMove(spec), leader.getLeader() == move.getTo());
       } else if (nowNanos - transfer.sinceNanos >= TIMEOUT_NANOS) {
-        round.endStep(PlanStep.ofLeaderMove(spec), false);
+        round.endStep(PlanStep.ofLeaderMove(spec), /* done= */ false);
       }
     }
   }

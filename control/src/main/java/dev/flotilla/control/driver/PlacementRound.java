@@ -97,7 +97,10 @@ final class PlacementRound {
     notifications.add(listener -> listener.onStepEnded(step, done, state));
   }
 
-  /** Starts the steps that are due, and removes a drained node. */
+  /**
+   * Starts the steps that are due, and completes the removal of one drained node: a node that is
+   * being removed and has no replica left.
+   */
   void start(Plan plan) {
     plan.startableSteps().forEach(this::start);
     if (!plan.drained().isEmpty()) {
@@ -158,7 +161,7 @@ final class PlacementRound {
           ClusterLevel.newBuilder().setLevel(state.featureLevel()).setMovesAllowed(true).build());
     }
     changesRing = true;
-    notifications.add(listener -> listener.onStepEnded(step, true, state));
+    notifications.add(listener -> listener.onStepEnded(step, /* done= */ true, state));
   }
 
   /**
@@ -200,6 +203,7 @@ final class PlacementRound {
   /** Returns the accumulated change, which may be empty. */
   StateChange change() {
     specs.values().forEach(spec -> change.put(spec.build()));
+    // Store the start time and the number of slots to migrate, from which progress is computed.
     if (changesRing) {
       var desired = change.result().desiredSlots();
       long slots =

@@ -67,9 +67,9 @@ final class ReplicaMoves {
         targetStuckSince.remove(spec.getId());
         lastRequestNanos.remove(spec.getId());
       } else if (isDone(state, spec)) {
-        round.endStep(PlanStep.ofReplicaMove(spec), true);
+        round.endStep(PlanStep.ofReplicaMove(spec), /* done= */ true);
       } else if (advance(state, reports, spec, nowNanos)) {
-        round.endStep(PlanStep.ofReplicaMove(spec), false);
+        round.endStep(PlanStep.ofReplicaMove(spec), /* done= */ false);
       }
     }
   }
@@ -99,8 +99,9 @@ final class ReplicaMoves {
       return false; // The group's leader will publish the new membership to the metadata group.
     }
     ChangeMembersRequest.Builder request = ChangeMembersRequest.newBuilder().setGroup(group);
-    // A move that cannot finish must time out. While it lasts, no other replica of the group can be
-    // replaced, and its nodes cannot be restarted.
+    // The target is unusable if, for example, it does not respond or its disk is full. The move
+    // must then time out: while it lasts, no other replica of the group can be replaced, and its
+    // nodes cannot be restarted.
     boolean targetUsable = reports.replicaRejectionReason(to, group).isEmpty();
     if (targetUsable) {
       targetStuckSince.remove(group);

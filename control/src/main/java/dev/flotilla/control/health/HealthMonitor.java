@@ -42,7 +42,13 @@ public final class HealthMonitor {
   private final LongSupplier wallMillis;
   private final Function<ClusterState, HealthSettings> settings;
   private final Runnable onAssessed;
+
+  /**
+   * Derives each node's liveness and performance score from its responses. An assessment is one
+   * update of both.
+   */
   private final HealthTracker tracker;
+
   private final Set<Integer> pollsInFlight = new TreeSet<>();
 
   private @Nullable ClusterState state;

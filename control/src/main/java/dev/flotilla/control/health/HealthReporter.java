@@ -60,6 +60,7 @@ public final class HealthReporter {
   /** The clock, timer and random generator. */
   private final RouterEnvironment environment;
 
+  // Both tasks catch and report exceptions, so that a failure does not stop the ticks.
   private final PeriodicTask sendTask;
   private final PeriodicTask sampleTask;
   private final HealthSettings settings;
@@ -67,7 +68,10 @@ public final class HealthReporter {
   // Guarded by this.
   private final HeartbeatSender sender;
   private final long[] totals = new long[FSYNCS + Long.SIZE];
+
+  /** How much each of the totals has increased within the sliding window. */
   private final RecentCounts recent;
+
   private final Map<Long, ReceivedReport> balancers = new TreeMap<>();
   private Map<Integer, String> neighbours = Map.of();
   private long neighboursRevision = -1;

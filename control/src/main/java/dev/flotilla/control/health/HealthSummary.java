@@ -31,9 +31,9 @@ public record HealthSummary(
   }
 
   /**
-   * Returns a summary that shows an otherwise healthy node as {@code troubled} by the given cause.
-   * The score only compares nodes with each other, so it misses a full disk and problems that
-   * affect most nodes.
+   * Returns a summary that shows an otherwise healthy node as {@code troubled} by a finding: a
+   * problem that was diagnosed independently of the score. The score only compares nodes with each
+   * other, so it misses a full disk and problems that affect most nodes.
    */
   public HealthSummary withFinding(String cause) {
     return "healthy".equals(state)

@@ -71,6 +71,8 @@ final class HealthTracker {
     SortedMap<Integer, NodeStatus> alive = new TreeMap<>();
     for (int node : known) {
       NodeHistory history = history(node, settings);
+      // A phi accrual failure detector decides whether the node is suspect. A suspect node has no
+      // report (latest status).
       history.updateSuspicion(runNanos, settings);
       history.report().ifPresent(status -> alive.put(node, status));
     }
@@ -125,7 +127,9 @@ final class HealthTracker {
 
   /**
    * Classifies a node that does not respond to the driver. It is suspect until other nodes, too,
-   * have been unable to reach it for the configured time, and then dead.
+   * have been unable to reach it for the configured time, and then dead. A dead node becomes
+   * suspect again once it is confirmed reachable: other nodes have reported contact with it for
+   * several heartbeat timeouts.
    */
   private Liveness livenessOfUnresponsive(
       NodeHistory history, HealthMark mark, HealthSettings settings) {

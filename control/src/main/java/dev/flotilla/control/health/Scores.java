@@ -40,6 +40,11 @@ public final class Scores {
       new Score(0, Symptom.SYMPTOM_NO_BALANCER, "no balancer reaches it, although other nodes do");
 
   private final NodeReports reports;
+
+  /**
+   * The results of the heartbeats that probe the network links. Its {@code affectedFraction} is the
+   * median fraction of lost or late heartbeats over a node's links.
+   */
   private final LinkStatistics links;
 
   /** The metrics, in the order of {@link Symptom}. */

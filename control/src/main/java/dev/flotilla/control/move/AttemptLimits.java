@@ -14,7 +14,8 @@ record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {
   static final long MAX_FREEZE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   static AttemptLimits initial(MoveSettings settings) {
-    return new AttemptLimits(settings.maxSlots(), settings.freezeLimit().toNanos(), true);
+    return new AttemptLimits(
+        settings.maxSlots(), settings.freezeLimit().toNanos(), /* throttled= */ true);
   }
 
   /**
@@ -24,13 +25,13 @@ record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {
    */
   AttemptLimits afterTooBusy(int slots) {
     long longer = Math.max(freezeNanos, Math.min(2 * freezeNanos, MAX_FREEZE_NANOS));
-    return new AttemptLimits(Math.max(1, slots / 2), longer, false);
+    return new AttemptLimits(Math.max(1, slots / 2), longer, /* throttled= */ false);
   }
 
   AttemptLimits afterSuccess(MoveSettings settings) {
     return new AttemptLimits(
         (int) Math.min(2L * maxSlots, settings.maxSlots()),
         Math.max(freezeNanos / 4 * 3, settings.freezeLimit().toNanos()),
-        true);
+        /* throttled= */ true);
   }
 }

@@ -141,8 +141,9 @@ final class CopyPhase {
   }
 
   /**
-   * Returns whether to throttle. Only the initial scan is throttled, and only if the slots are not
-   * growing quickly.
+   * Returns whether to throttle, which means smaller pages and pauses between them while clients
+   * keep the groups busy. Only the initial scan is throttled, and only if the slots are not growing
+   * quickly.
    */
   private boolean isThrottled() {
     return limits.throttled() && !scanComplete && !hasGrown(2);

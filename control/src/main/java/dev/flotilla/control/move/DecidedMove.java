@@ -42,7 +42,12 @@ final class DecidedMove {
    */
   private static final long REVERIFY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
+  /**
+   * The services that all moves share. Its throttle pauses between steps, to leave capacity for
+   * clients.
+   */
   private final MoveContext context;
+
   private final MoveCalls calls;
   private final Move move;
   private ByteString cursor = ByteString.EMPTY;

@@ -81,6 +81,7 @@ final class MoveAttempt {
    */
   CompletableFuture<?> begin() {
     startNanos = OptionalLong.of(context.timers().nanoTime());
+    // Check the clock skew between the two groups, and keep as many slots as fit into one move.
     return MovePreparation.prepare(context, move)
         .thenCompose(records::begin)
         .exceptionallyCompose(failure ->
@@ -139,6 +140,8 @@ final class MoveAttempt {
       return completedFuture(false);
     }
     boolean committed = decided.getPhase() == MovePhase.MOVE_PHASE_COMMITTED;
+    // Send the decision to both groups, and delete the copy in the group that does not own the
+    // slots. The callback runs as soon as a group serves the slots again.
     return new DecidedMove(context, decided)
         .run(() -> {
           targetServesSlots = committed;

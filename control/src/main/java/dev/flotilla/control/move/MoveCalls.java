@@ -52,6 +52,8 @@ final class MoveCalls {
         .thenApply(result -> {
           throttle.recordRequestCount(group, result.getRequests());
           if (isPing) {
+            // A query without work measures network and queueing time, which the throttle deducts
+            // from the durations that it charges.
             throttle.recordBaselineLatency(group, timers.nanoTime() - sentNanos);
           } else {
             throttle.charge(group, timers.nanoTime() - sentNanos, wanRttNanos());

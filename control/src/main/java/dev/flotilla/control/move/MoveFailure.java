@@ -16,12 +16,12 @@ final class MoveFailure extends RuntimeException {
   }
 
   MoveFailure(String message) {
-    this(message, false);
+    this(message, /* tooBusy= */ false);
   }
 
   /** Returns a failure meaning that the slots changed faster than the attempt could copy them. */
   static MoveFailure tooBusy(String message) {
-    return new MoveFailure(message, true);
+    return new MoveFailure(message, /* tooBusy= */ true);
   }
 
   static MoveFailure of(Throwable failure) {

@@ -168,6 +168,8 @@ public final class SlotMover {
     int source = move.getSource();
     if (move.getPhase() != MovePhase.MOVE_PHASE_WAITING) {
       MoveAttempt attempt = newAttempt(move);
+      // A move that is still copying is aborted, without a grace period if a previous leader began
+      // it. Any other move is completed.
       track(source, attempt, attempt.resume(move.getId() <= firstRevision));
     } else if (!misplaced.outgoingSlots(source).containsKey(move.getTarget())
         && !suspended.contains(source)) {

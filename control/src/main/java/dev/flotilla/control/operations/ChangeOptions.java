@@ -8,5 +8,6 @@ package dev.flotilla.control.operations;
  *     then stop working
  */
 public record ChangeOptions(boolean dryRun, boolean force) {
-  public static final ChangeOptions DEFAULT = new ChangeOptions(false, false);
+  public static final ChangeOptions DEFAULT =
+      new ChangeOptions(/* dryRun= */ false, /* force= */ false);
 }

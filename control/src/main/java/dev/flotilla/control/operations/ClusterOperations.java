@@ -153,7 +153,8 @@ public final class ClusterOperations {
     return store
         .read()
         .thenCompose(usageCollector::fetch)
-        .thenApply(quotas -> new QuotaReport("", false, false, quotas));
+        .thenApply(
+            quotas -> new QuotaReport("", /* dryRun= */ false, /* changed= */ false, quotas));
   }
 
   /** Adds a quota, or replaces the quota that has the same key prefix. */
@@ -186,7 +187,9 @@ public final class ClusterOperations {
   public CompletableFuture<LimitsReport> limits() {
     return store
         .read()
-        .thenApply(state -> LimitsReport.of(requireFeatureLevel(state), "", false, false));
+        .thenApply(state ->
+            LimitsReport.of(
+                requireFeatureLevel(state), "", /* dryRun= */ false, /* changed= */ false));
   }
 
   /**
@@ -208,7 +211,7 @@ public final class ClusterOperations {
   public CompletableFuture<Void> register(NodeSpec node) {
     return commitWithRetries(
             1,
-            false,
+            /* dryRun= */ false,
             state ->
                 CompletableFuture.completedFuture(
                     // A registration has no summary, and migrates no slots, bytes or replicas.
@@ -237,7 +240,7 @@ public final class ClusterOperations {
   /**
    * Computes a change from the current state and commits it, retrying on conflict. A dry run skips
    * the commit. A {@link PreparedChange} holds the metadata writes, and a summary of their effect
-   * for the operator.
+   * for the operator. Its {@code change().result()} is the cluster state after those writes.
    */
   private CompletableFuture<PreparedChange> commitWithRetries(
       int attempt,
@@ -257,9 +260,10 @@ public final class ClusterOperations {
                   return CompletableFuture.completedFuture(prepared);
                 }
                 if (attempt == MAX_ATTEMPTS) {
-                  throw new MetaException(false, "other changes keep coming between; try again");
+                  throw new MetaException(
+                      /* outcomeUnknown= */ false, "other changes keep coming between; try again");
                 }
-                return commitWithRetries(attempt + 1, false, prepare);
+                return commitWithRetries(attempt + 1, /* dryRun= */ false, prepare);
               });
         });
   }

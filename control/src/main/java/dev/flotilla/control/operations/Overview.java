@@ -195,6 +195,7 @@ public record Overview(
   private static Progress progress(
       ClusterState state, NodeReports reports, HealthView health, long nowMillis) {
     PendingSlots left = PendingSlots.between(state.slots(), state.eventualSlots(), reports);
+    // The statistics of the slot migrations that the last change to the groups has caused.
     Resharding last = state.resharding().orElse(Resharding.getDefaultInstance());
     int total = Math.max(last.getSlots(), left.slots());
     long bytes = left.bytes();

@@ -113,7 +113,7 @@ final class QuotaChanges {
     if (quotas.remove(prefix) == null) {
       throw RefusedChange.notFound("There is no quota on " + name + ".");
     }
-    return prepare(true, "The keys under " + name + " have no quota any more.");
+    return prepare(/* changes= */ true, "The keys under " + name + " have no quota any more.");
   }
 
   /** Validates the prefix, and returns it quoted for use in messages. */

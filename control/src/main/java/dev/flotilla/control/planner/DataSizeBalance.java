@@ -129,7 +129,10 @@ final class DataSizeBalance {
                 group.name,
                 Math.round(100 * Math.abs(excess(group)) / fairBytes(group)),
                 excess(group) < 0 ? "fewer" : "more");
-    // Urgent steps move replicas off dead or draining nodes, and take precedence.
+    // The step is not urgent, so it waits while placement is paused, many nodes are unreachable or
+    // one is being restarted. Urgent steps move replicas off dead or draining nodes, and take
+    // precedence. Migrating slots adds writes, so the step also waits while an unhealthy node may
+    // be slowing commits.
     Optional<String> blockReason =
         limits
             .checkNonUrgentStepsAllowed()

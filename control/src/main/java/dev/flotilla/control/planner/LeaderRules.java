@@ -111,6 +111,7 @@ final class LeaderRules {
 
   /**
    * Plans the group's transfer to a more preferred site if possible, and returns whether it did.
+   * Instead of the cooldown, only a short pause must have passed since the group's last transfer.
    */
   private boolean moveToPreferredSite(DraftGroup group, DraftNode from, boolean withinLimit) {
     DraftNode to =
@@ -222,6 +223,7 @@ final class LeaderRules {
 
   private void balance(Predicate<Hop> allowed, Optional<String> globalBlockReason) {
     List<DraftNode> sources = new ArrayList<>(draft.nodes());
+    // A balancing target is a reachable, healthy node that may receive replicas and leaderships.
     sources.removeIf(node -> !node.isBalancingTarget());
     int fewest = sources.stream().mapToInt(node -> node.ledGroups.size()).min().orElse(0);
     Comparator<DraftNode> busiestLast =
@@ -297,8 +299,9 @@ final class LeaderRules {
   }
 
   /**
-   * Returns why a transfer must wait. The metadata group's leader stays while it waits to declare a
-   * node dead, because a successor would restart that timeout.
+   * Returns why a transfer must wait. A node is stable once it has been up for a minimum time. The
+   * metadata group's leader stays while it waits to declare a node dead, because a successor would
+   * restart that timeout.
    */
   private Optional<String> checkHop(Hop hop) {
     return limits

@@ -38,7 +38,10 @@ public final class NodeSelector {
     return !node.getDiskFull() && node.getDiskUsableBytes() - bytes >= DISK_MARGIN_BYTES;
   }
 
-  /** Returns the ids of the nodes that can currently accept a replica. */
+  /**
+   * Returns the ids of the nodes that can currently accept a replica. If the cluster is configured
+   * with a list of sites (data centres), a node must be in one of them.
+   */
   public List<Integer> available() {
     return draft.nodes().stream()
         .filter(
@@ -64,10 +67,12 @@ public final class NodeSelector {
    * selections.
    */
   public Optional<NodeSpec> selectReplacement(int from, Collection<Integer> others, long bytes) {
+    // The empty list means that the group has no learners.
     Optional<DraftNode> best =
         targets.selectForOperatorRequest(
             members(from, others), List.of(), node(from).orElse(null), bytes);
     best.ifPresent(node -> {
+      // A placeholder group raises the node's replica count.
       node.groups.add(new DraftGroup(GroupSpec.getDefaultInstance()));
       node.incomingBytes += bytes;
     });

@@ -8,11 +8,11 @@ import java.util.SortedSet;
  * computed.
  *
  * @param running the steps that the metadata group records as in progress
- * @param steps the steps that start now or wait for a safety check to pass, most urgent first.
- *     Steps that only rebalance are limited to the next few hundred
+ * @param steps the steps that start now or wait for a safety condition, such as enough free disk
+ *     space, most urgent first. Steps that only rebalance are limited to the next few hundred
  * @param drained the nodes that are being removed and have no replica left
- * @param uneven the groups whose data size, relative to their configured weight, is far from the
- *     mean
+ * @param uneven the groups whose data size, relative to their configured weight (share of the
+ *     slots), is far from the mean
  */
 public record Plan(
     List<PlanStep> running,

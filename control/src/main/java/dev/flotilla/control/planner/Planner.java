@@ -31,6 +31,7 @@ public final class Planner {
     int restarting = state.restart(nowMillis).map(Restart::getNode).orElse(0);
     draft.nodes().forEach(node -> node.restarting = node.id == restarting);
     SortedSet<Integer> drained = drainedNodes(draft);
+    // The checks that make a step wait until it is safe to start.
     SafetyLimits limits = new SafetyLimits(draft, settings, nowMillis);
     VoterRules voters = new VoterRules(draft, limits, settings);
     LeaderRules leaders = new LeaderRules(draft, limits);
@@ -42,6 +43,8 @@ public final class Planner {
     voters.replaceDeadReplicas();
     voters.drainLeavingNodes();
     voters.spreadOverFailureDomains();
+    // Even out the groups' data sizes by changing their shares of the slots, and then the number of
+    // replicas per node.
     SortedSet<Integer> unbalancedGroups = new DataSizeBalance(draft, limits, settings).plan();
     new ReplicaBalance(draft, limits).plan();
     // With colocation, groups that have the same voters are led by the same node.

@@ -139,8 +139,8 @@ final class SafetyLimits {
   }
 
   /**
-   * Blocks leader balancing while replicas are moving, because moving a replica may also move a
-   * leadership.
+   * Blocks leader balancing while replicas are moving or waiting to move, because moving a replica
+   * may also move a leadership.
    */
   Optional<String> checkNoReplicaMoves() {
     return draft.urgentMoves + draft.nonUrgentMoves + draft.queuedMoves > 0
@@ -233,6 +233,7 @@ final class SafetyLimits {
   }
 
   static Optional<String> checkDiskMargin(DraftNode node, long bytes) {
+    // incomingBytes is the size of the replicas that other steps move to the node.
     long left = node.status.getDiskUsableBytes() - node.incomingBytes - bytes;
     return node.status.getDiskFull() || left < DISK_MARGIN_BYTES
         ? Optional.of(node.name + " has too little disk space")

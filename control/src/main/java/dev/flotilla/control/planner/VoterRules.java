@@ -10,10 +10,12 @@ import java.util.stream.Stream;
 
 /**
  * Plans the replica moves that repair (replace replicas on dead nodes), drain (empty nodes that are
- * being removed) and spread (separate voters that share a zone or machine). Moves are added to a
- * {@link Draft}, a model of the cluster in which planned steps count as done, except for those
- * recorded with {@code addBlocked}. If zones are declared as sites (data centres), no move may give
- * a site a majority of a group's voters.
+ * being removed) and spread (separate voters that share a zone or machine). If zones are declared
+ * as sites (data centres), no move may give a site a majority of a group's voters.
+ *
+ * <p>Each move is a step in a {@link Draft}, a model of the cluster. {@code add} applies a step to
+ * the model even if it has to wait, whereas {@code addBlocked} only records why a step cannot be
+ * planned. A {@code check} method returns the reason to wait, or empty if there is none.
  */
 final class VoterRules {
   private final Draft draft;
@@ -55,7 +57,8 @@ final class VoterRules {
 
   /**
    * Runs the stricter group checks for a move that only optimizes the placement, unlike the urgent
-   * repairs and drains.
+   * repairs and drains. A group is stable if its membership is settled, all members are working
+   * voters, and no node waits to join. The cooldown is a pause after each membership change.
    */
   static Optional<String> checkNonUrgentMove(SafetyLimits limits, DraftGroup group) {
     return SafetyLimits.checkNoOtherMove(group)
@@ -130,6 +133,10 @@ final class VoterRules {
         : Optional.empty();
   }
 
+  /**
+   * Plans the moves off nodes that an operator is removing. Unlike for an automatic move, the
+   * destination may exceed a capacity limit if necessary.
+   */
   void drainLeavingNodes() {
     for (DraftGroup group : draft.groups) {
       for (DraftNode node : members(group, DraftNode::isLeaving)) {
@@ -184,6 +191,10 @@ final class VoterRules {
     }
   }
 
+  /**
+   * Returns whether the colocation penalty, which grows as voters share zones or machines, is
+   * higher than necessary.
+   */
   private boolean isPoorlySpread(DraftGroup group, int zones, int machines) {
     return draft.colocationPenalty.of(group.voters)
         > draft.colocationPenalty.lowerBound(group.voters.size(), zones, machines);

@@ -63,7 +63,9 @@ public final class QuotaEnforcer {
 
   private static final int URGENT_BATCH_KEYS = 4_096;
 
+  /** Writes the cluster state, which includes the list of quotas, to the metadata group. */
   private final StateStore store;
+
   private final GroupCalls calls;
 
   /** The clock and timer. */
@@ -71,6 +73,11 @@ public final class QuotaEnforcer {
 
   private final QuotaUsageCollector usageCollector;
   private final PeriodicTask rounds;
+
+  /**
+   * The eviction task of each group. Once resumed, a task evicts batches of keys until the group
+   * meets its goals or a call fails.
+   */
   private final Map<Integer, GroupEviction> evictions = new TreeMap<>();
 
   /** The groups with a rule update in flight. */

@@ -66,9 +66,9 @@ public final class QuotaUsageCollector {
 
     /**
      * Returns the size of the keys without a TTL, for a quota that does not evict them. That size
-     * is unknown until the group has scanned its existing keys. Meanwhile the result is all bytes
-     * if the quota is full and otherwise 0, so that the quota neither starts nor stops rejecting
-     * writes.
+     * is unknown while the group is still scanning its existing keys ({@code counting}). Meanwhile
+     * the result is all bytes if the quota is full and otherwise 0, so that the quota neither
+     * starts nor stops rejecting writes.
      */
     long persistentBytes(ByteString prefix) {
       QuotaUse usage = usage(prefix);

@@ -84,7 +84,9 @@ public final class LockResolver implements AutoCloseable {
   private final Executor serial;
 
   /**
-   * Sends requests to group leaders through {@link #groups}, with a concurrency limit per group.
+   * Sends requests to group leaders through {@link #groups}, with a concurrency limit per group. A
+   * failed request gets an empty answer, and {@code currentFailure} says why requests have recently
+   * failed.
    */
   private final ResolverCalls calls;
 
@@ -199,9 +201,12 @@ public final class LockResolver implements AutoCloseable {
     for (Unfinished lock : page.getLocksList()) {
       locks.computeIfAbsent(lock.getAttempt(), _ -> new ArrayList<>()).addAll(lock.getLocksList());
     }
-    locks.forEach((attempt, held) -> finishLocks(new Resolution(group, attempt, false), held));
+    locks.forEach((attempt, held) ->
+        finishLocks(new Resolution(group, attempt, /* isDecision= */ false), held));
     for (Unfinished decision : page.getDecisionsList()) {
-      finishDecision(new Resolution(group, decision.getAttempt(), true), decision.getLocksList());
+      finishDecision(
+          new Resolution(group, decision.getAttempt(), /* isDecision= */ true),
+          decision.getLocksList());
     }
   }
 

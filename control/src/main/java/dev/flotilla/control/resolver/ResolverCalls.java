@@ -100,8 +100,8 @@ final class ResolverCalls {
             callback.accept(result);
           } else if (command.hasResolve()) {
             // The status is IN_PROGRESS. A Resolve command commits or rolls back a transaction's
-            // locks, slot by slot. A large transaction takes many such commands, and the result's
-            // number says how many slots are done.
+            // locks, slot by slot. A large transaction (one that does not fit into a log entry)
+            // takes many such commands, and the result's number says how many slots are done.
             List<SlotLock> locks = command.getResolve().getLocksList();
             command
                 .getResolveBuilder()

@@ -47,6 +47,7 @@ final class GrpcCheckpoint implements SourceCheckpoint {
         purpose(), Duration.ZERO, _ -> rpc.apply(nodes.stub(address, NOTIFY_TIMEOUT)));
   }
 
+  /** Runs an RPC with retries, within the limit on concurrent checkpoint reads from the node. */
   private <T> T call(Function<BackupSourceBlockingStub, T> call) throws SourceException {
     return SourceRetries.run(
         purpose(), retryTimeout, _ -> nodes.read(address, ReadKind.CHECKPOINT, READ_TIMEOUT, call));

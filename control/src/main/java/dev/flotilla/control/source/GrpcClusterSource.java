@@ -30,9 +30,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC client through which a backup reads checkpoints, log entries and consistent cuts (one
- * log position per group). The client also reads and updates the backup record, in which the
- * metadata group tracks the writer lease and progress of each target (backup storage location). It
- * connects on first use, and discovers nodes beyond its seed addresses.
+ * log position per group). The client connects on first use, and discovers nodes beyond its seed
+ * addresses.
+ *
+ * <p>The client also reads and updates the backup record in the metadata group. For each target
+ * (backup storage location), that record has the progress of its backups, and the writer lease,
+ * which lets only one process at a time write there.
  */
 public final class GrpcClusterSource implements ClusterSource {
   private static final Duration DEFAULT_RETRY_TIMEOUT = Duration.ofSeconds(15);
@@ -219,6 +222,7 @@ public final class GrpcClusterSource implements ClusterSource {
     @Nullable StatusRuntimeException compacted = null;
     for (LocatedReplica replica : replicas) {
       try {
+        // Waits if the node already has the maximum number of this client's log reads in flight.
         LogPage page =
             nodes.read(
                 replica.address(), ReadKind.LOG, CALL_TIMEOUT, node -> node.readLog(request));

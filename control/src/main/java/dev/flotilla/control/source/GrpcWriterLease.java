@@ -18,7 +18,10 @@ import org.jspecify.annotations.Nullable;
 final class GrpcWriterLease implements WriterLease {
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(2);
 
-  /** Updates the cluster's backup record, which holds each target's lease and progress. */
+  /**
+   * Updates the cluster's backup record, which holds each target's lease and progress. A {@link
+   * SourceException} reports a failed call to the cluster, which is the backup's source.
+   */
   interface RecordUpdater {
     RecordReply send(UpdateRecordRequest request, Duration retryTimeout) throws SourceException;
   }

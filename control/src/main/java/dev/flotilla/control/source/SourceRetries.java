@@ -67,6 +67,7 @@ final class SourceRetries {
       case PERMISSION_DENIED, FAILED_PRECONDITION, INVALID_ARGUMENT, UNIMPLEMENTED ->
           Optional.of(Reason.REFUSED);
       case OUT_OF_RANGE -> Optional.of(Reason.COMPACTED);
+      // The node has deleted the checkpoint that the backup was reading.
       case NOT_FOUND -> Optional.of(Reason.CHECKPOINT_LOST);
       // The lease is the exclusive right to write to a backup location.
       case ALREADY_EXISTS -> Optional.of(Reason.LEASE_TAKEN);

@@ -77,6 +77,7 @@ public final class StateChange {
     return put(StateKeys.FEATURE_LEVEL, level);
   }
 
+  /** Writes the limits that the groups apply to commands, such as the maximum value size. */
   public StateChange put(Settings settings) {
     return put(StateKeys.SETTINGS, settings);
   }

@@ -28,8 +28,9 @@ public interface StateStore {
         return meta.getAll(StateKeys.PREFIX)
             .thenApply(copy ->
                 ClusterState.of(copy)
-                    .orElseThrow(
-                        () -> new MetaException(false, "the cluster is not initialised yet")));
+                    .orElseThrow(() ->
+                        new MetaException(
+                            /* outcomeUnknown= */ false, "the cluster is not initialised yet")));
       }
 
       @Override

@@ -79,10 +79,12 @@ public final class Finalization {
 
   private CompletableFuture<Result> raiseLevel(ClusterState state, UpgradeReport report) {
     if (state.featureLevel() >= Levels.NEWEST) {
-      return CompletableFuture.completedFuture(new Done(false));
+      return CompletableFuture.completedFuture(new Done(/* changed= */ false));
     }
     StateChange change;
     try {
+      // Builds the metadata write that raises the level. Throws if the configured weights do not
+      // produce the slot table that release 0.1 stored.
       change = initialState.upgrade(state);
     } catch (IllegalArgumentException e) {
       return CompletableFuture.completedFuture(
@@ -118,7 +120,7 @@ public final class Finalization {
         .commit(change)
         .thenApply(revision ->
             revision.isPresent()
-                ? new Done(true)
+                ? new Done(/* changed= */ true)
                 : new Interrupted(List.of("meta was changed at the same time")));
   }
 }

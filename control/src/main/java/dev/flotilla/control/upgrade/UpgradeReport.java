@@ -59,12 +59,12 @@ public record UpgradeReport(ClusterView view) {
    */
   public List<BalancerStatus> balancers() {
     List<BalancerStatus> balancers = new ArrayList<>(oldBalancers());
-    balancers.addAll(longest(status -> balancersOf(status, false)));
+    balancers.addAll(longest(status -> balancersOf(status, /* old= */ false)));
     return balancers;
   }
 
   public List<BalancerStatus> oldBalancers() {
-    return longest(status -> balancersOf(status, true));
+    return longest(status -> balancersOf(status, /* old= */ true));
   }
 
   private static List<BalancerStatus> balancersOf(NodeStatus status, boolean old) {

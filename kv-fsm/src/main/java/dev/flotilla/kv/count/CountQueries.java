@@ -66,6 +66,8 @@ public final class CountQueries {
     }
     if (query.hasDatabase()) {
       if (canUseDueCounter()) {
+        // Each query counts a further stretch of the expiry index. The result is false until the
+        // counter covers exactly the keys that are due now.
         if (!counters.dueKeyCounter().advance(records.expiry(), nowMillis)) {
           return count.setState(KeyspaceCount.State.STATE_COUNTING_EXPIRED);
         }

@@ -18,10 +18,10 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replica's key counters for the Redis databases. The counters are updated on every write and
- * stored in the state machine's header (the metadata record that every commit rewrites). If they
- * are missing, an incremental scan rebuilds them. Keys of slots in a move (slot migration) are also
- * counted separately, so that queries can subtract them.
+ * A replica's key counters for Redis's 16 numbered databases. The counters are updated on every
+ * write and stored in the state machine's header (the metadata record that every commit rewrites).
+ * If they are missing, an incremental scan rebuilds them. Keys of slots in a move (slot migration)
+ * are also counted separately, so that queries can subtract them.
  */
 public final class DatabaseCounters implements KeyListener {
   private static final int VERSION = 1;
@@ -36,6 +36,11 @@ public final class DatabaseCounters implements KeyListener {
   private final MovableState state;
 
   private final DueKeyCounter dueKeyCounter;
+
+  /**
+   * Counts the keys of all slots. A counter is complete once {@code advance} has scanned all
+   * existing keys, and until then covers only those that the scan has passed.
+   */
   private SlotSetCounter stored = ofAllSlots();
 
   // These two in-memory counters cover the slots that were moving at the time of the last query.

@@ -11,9 +11,10 @@ import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts the Redis databases' keys in a set of slots while writes continue, like an online index
- * build: a scan counts the existing keys in steps, and a write is counted only if the scan has
- * passed its key.
+ * Counts the keys of each of Redis's numbered databases in a set of slots while writes continue,
+ * like an online index build: a scan counts the existing keys in steps, and a write is counted only
+ * if the scan has passed its key. Each database is a key prefix between {@code Databases.START} and
+ * {@code Databases.END}.
  */
 final class SlotSetCounter {
   // The budget of a scan step is measured in reads of one small record.

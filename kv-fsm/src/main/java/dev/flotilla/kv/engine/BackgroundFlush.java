@@ -28,8 +28,8 @@ final class BackgroundFlush implements Runnable {
   /**
    * Creates the task.
    *
-   * @param freedBytes the size of the data that the writes make obsolete; see {@link
-   *     KvEngine#recordFreedBytes}
+   * @param freedBytes the size of the data that the writes make obsolete, which tells the engine
+   *     how much space a compaction would reclaim
    * @param flushCallback the callback to run after the flush, or null to skip the flush
    */
   BackgroundFlush(

@@ -14,7 +14,7 @@ public final class EngineException extends StateStorageException {
   }
 
   public EngineException(String message) {
-    super(message, false);
+    super(message, /* damage= */ false);
   }
 
   private EngineException(String message, boolean isCorruption, Throwable cause) {
@@ -27,10 +27,10 @@ public final class EngineException extends StateStorageException {
 
   /** Returns an exception that reports corrupt stored data. */
   static EngineException damaged(String message) {
-    return new EngineException(message, true);
+    return new EngineException(message, /* isCorruption= */ true);
   }
 
   static EngineException damaged(String message, Throwable cause) {
-    return new EngineException(message, true, cause);
+    return new EngineException(message, /* isCorruption= */ true, cause);
   }
 }

@@ -103,7 +103,7 @@ public interface KvEngine extends AutoCloseable {
 
   /** Returns the engine's statistics. May be called from any thread. */
   default Usage usage() {
-    return new Usage(0, false, 0, WriteStats.NONE);
+    return new Usage(0, /* reclaiming= */ false, 0, WriteStats.NONE);
   }
 
   /**

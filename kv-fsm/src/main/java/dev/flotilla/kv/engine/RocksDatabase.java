@@ -112,7 +112,7 @@ final class RocksDatabase implements AutoCloseable {
 
   static RocksDatabase create(Path directory, RocksDbResources resources, int staggerIndex)
       throws RocksDBException {
-    return new RocksDatabase(directory, true, resources, staggerIndex);
+    return new RocksDatabase(directory, /* create= */ true, resources, staggerIndex);
   }
 
   /**
@@ -121,7 +121,7 @@ final class RocksDatabase implements AutoCloseable {
    */
   static RocksDatabase openExisting(Path directory, RocksDbResources resources, int staggerIndex)
       throws RocksDBException {
-    return new RocksDatabase(directory, false, resources, staggerIndex);
+    return new RocksDatabase(directory, /* create= */ false, resources, staggerIndex);
   }
 
   void checkpoint(Path directory) throws RocksDBException {

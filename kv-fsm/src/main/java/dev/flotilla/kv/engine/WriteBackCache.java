@@ -155,7 +155,7 @@ final class WriteBackCache {
     if (!hasCapacityFor(size)) {
       return false;
     }
-    append(key, hash, value, value.length, false);
+    append(key, hash, value, value.length, /* isDirty= */ false);
     return true;
   }
 
@@ -201,7 +201,7 @@ final class WriteBackCache {
         capacity += capacity / 2;
       }
     }
-    append(key, hash, value, capacity, true);
+    append(key, hash, value, capacity, /* isDirty= */ true);
     dirtyCount++;
   }
 

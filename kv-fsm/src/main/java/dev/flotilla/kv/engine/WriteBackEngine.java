@@ -227,6 +227,8 @@ public final class WriteBackEngine implements KvEngine {
     }
     writes.replay((key, value) -> {
       boolean wasShortLived = shortLived.remove(key);
+      // An absorbed write creates or deletes a short-lived record, and so need not be buffered for
+      // the engine.
       boolean isAbsorbed =
           KvEngine.isAbsent(value)
               ? wasShortLived || writes.isShortLived(key)
@@ -300,6 +302,7 @@ public final class WriteBackEngine implements KvEngine {
       backgroundWrite = backgroundWrite.retry();
     }
     readAhead.discard();
+    // Replace the whole content with the checkpoint in the directory.
     engine.install(directory);
     backgroundWrite = null;
     flushCallback = null;

@@ -197,7 +197,7 @@ public final class IntentSteps {
     KeyState state = new KeyState(records.data(recordKey), 0, group.clockMillis());
     if (state.stored() != null && state.live() == null) {
       // Delete the record without a new revision or a delete event.
-      group.store(recordKey, state, new KeyWrite(null, 0, false));
+      group.store(recordKey, state, new KeyWrite(null, 0, /* notifiesWatchers= */ false));
     }
     return state.live();
   }
@@ -240,6 +240,7 @@ public final class IntentSteps {
     records.parts().edit(slot, Objects.requireNonNull(intent.stagedParts()), pages);
   }
 
+  /** Computes the operations' writes without applying them, and stores each in its key's intent. */
   private CommandResult prepare(Attempt attempt, SubTransaction subTxn) {
     CommandResult evaluated = subTxn.evaluate();
     if (evaluated.hasFailedOp()) {
@@ -251,7 +252,7 @@ public final class IntentSteps {
           // The write needs a new revision. The header's lock number may be too low, because a key
           // that was locked later may have a higher revision.
           group.raiseRevision(slot);
-          // A bit mask of the Redis databases that the writes affect.
+          // A bit mask of the numbered Redis databases that the writes affect.
           int databases = 0;
           for (LockRecord.Entry write : writes) {
             int database = Databases.of(KeyCodec.dataKey(slot, write.key()));

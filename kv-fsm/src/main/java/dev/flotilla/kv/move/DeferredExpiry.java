@@ -22,6 +22,10 @@ public final class DeferredExpiry {
   /** The maximum number of entries reinserted per log entry. */
   private static final int MAX_ENTRIES_PER_STEP = 256;
 
+  /**
+   * The group's replicated state, whose {@code stagedWrites()} buffers the writes of the log
+   * entries being applied.
+   */
   private final MovableState state;
 
   /** The slots that have deferred entries. */

@@ -58,8 +58,8 @@ public abstract class MovableState extends ReplicatedState {
   protected abstract long entryIndex();
 
   /**
-   * Returns the number of client requests that this replica has seen. Moves are throttled by how
-   * fast it grows.
+   * Returns the number of client requests, including the reads that balancers report having served
+   * from their caches. Moves are throttled by how fast it grows.
    */
   protected abstract long requestCount();
 
@@ -101,6 +101,10 @@ public abstract class MovableState extends ReplicatedState {
     return slotMigrations;
   }
 
+  /**
+   * Updates the progress of moves, and adds it to the staged writes (the next batch for the storage
+   * engine).
+   */
   public final void setSlotMigrations(MoveStates changed) {
     if (changed.outgoing().awaitsCommitOrAbort() != slotMigrations.outgoing().awaitsCommitOrAbort()
         || changed.incoming().awaitsCommitOrAbort()

@@ -57,6 +57,10 @@ public final class MoveQueries {
     return result.setClockMillis(nowMillis).setRequests(state.requestCount()).build();
   }
 
+  /**
+   * Returns the group's slots, the version (epoch) of its slot table, and its last move in each
+   * direction.
+   */
   public SlotReport report() {
     return SlotReport.newBuilder()
         .setEpoch(state.slotTableEpoch())
@@ -69,6 +73,8 @@ public final class MoveQueries {
 
   private MoveResult.Builder export(long id, Export export, long nowMillis) {
     MoveState outgoing = state.slotMigrations().outgoing();
+    // The exporter holds the progress of the running export, only in this replica's memory. Later
+    // moves have higher ids.
     Exporter exporter = state.exporter();
     if ((id <= outgoing.id() && !outgoing.isInPhase(id, Phase.FROZEN))
         || (exporter != null && id < exporter.moveId())) {

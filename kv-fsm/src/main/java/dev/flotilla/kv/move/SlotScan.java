@@ -39,8 +39,8 @@ final class SlotScan {
     // The key of a slot's revision counter is the slot's lowest key.
     byte[] resumeAt =
         from.size() < KeyCodec.PREFIX_BYTES ? KeyCodec.slotRevisionKey(0) : from.toByteArray();
-    // scanSeries runs the action once, and makes each scan in it cheaper if it begins after the
-    // previous one.
+    // The staged writes are buffered changes, through which the stored records are read. scanSeries
+    // runs the action once, and makes each scan in it cheaper if it begins after the previous one.
     state.stagedWrites().scanSeries(() -> scan.read(state, slots, resumeAt));
     return scan;
   }
@@ -54,6 +54,7 @@ final class SlotScan {
       if (recordsLeft <= 0) {
         next = start;
       } else {
+        // The prefix is the slot number, so this scan ends with the slot.
         state.scanWithinPrefix(start, this::add);
         recordsLeft -= RECORDS_PER_SEEK;
       }

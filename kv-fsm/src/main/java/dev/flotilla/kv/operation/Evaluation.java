@@ -43,6 +43,7 @@ public record Evaluation(@Nullable KeyWrite write, KeyResult result) {
       Condition condition,
       boolean returnValue,
       Function<DataRecord, Evaluation> change) {
+    // The key's record, or null if the key is absent or has expired.
     DataRecord current = key.live();
     if (!key.satisfies(condition)) {
       return unchanged(key, Code.CONDITION_FAILED, 0);

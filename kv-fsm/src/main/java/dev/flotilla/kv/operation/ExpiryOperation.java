@@ -41,6 +41,8 @@ enum ExpiryOperation implements KeyOperation {
     public Evaluation evaluate(Command command, KeyState key) {
       Touch touch = command.getTouch();
       long expiresAtMillis = key.expiresAt(touch.getTtlMillis(), touch.getExpiresAtMillis());
+      // Compute the write and the response. Nothing changes if the key is absent or fails the
+      // condition.
       return Evaluation.ifPresent(
           key,
           touch.getCondition(),

@@ -12,8 +12,8 @@ public final class KeyReads {
   private KeyReads() {}
 
   /**
-   * Returns the operation's result. The result does not include any pages of a Redis collection
-   * that the read requests.
+   * Returns the operation's result. A read may also request pages of the B+tree that stores a Redis
+   * collection, which this result does not include.
    *
    * @param command a {@linkplain CommandOperation#isReadOnly read-only} operation
    */

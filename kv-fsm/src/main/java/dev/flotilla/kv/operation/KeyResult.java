@@ -31,20 +31,20 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
    * codes must be appended.
    */
   public enum Code {
-    OK(Status.STATUS_OK, false),
-    CONDITION_FAILED(Status.STATUS_CONDITION_FAILED, false),
-    NUMBER(Status.STATUS_OK, true),
-    OUT_OF_BOUNDS(Status.STATUS_OUT_OF_BOUNDS, true),
-    NOT_A_NUMBER(Status.STATUS_NOT_A_NUMBER, false),
-    VALUE(Status.STATUS_OK, false),
-    VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, true),
+    OK(Status.STATUS_OK, /* hasNumber= */ false),
+    CONDITION_FAILED(Status.STATUS_CONDITION_FAILED, /* hasNumber= */ false),
+    NUMBER(Status.STATUS_OK, /* hasNumber= */ true),
+    OUT_OF_BOUNDS(Status.STATUS_OUT_OF_BOUNDS, /* hasNumber= */ true),
+    NOT_A_NUMBER(Status.STATUS_NOT_A_NUMBER, /* hasNumber= */ false),
+    VALUE(Status.STATUS_OK, /* hasNumber= */ false),
+    VALUE_TOO_LARGE(Status.STATUS_VALUE_TOO_LARGE, /* hasNumber= */ true),
     /** The key is not a string. The result's number identifies the key's type. */
-    WRONG_TYPE(Status.STATUS_INVALID, true),
+    WRONG_TYPE(Status.STATUS_INVALID, /* hasNumber= */ true),
     /**
      * A storage quota is full, and the result's value is the quota's key prefix. Requires feature
      * level 6 (the cluster-wide format version).
      */
-    OVER_QUOTA(Status.STATUS_INVALID, false);
+    OVER_QUOTA(Status.STATUS_INVALID, /* hasNumber= */ false);
 
     private static final Code[] ALL = values();
 
@@ -66,15 +66,16 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
   }
 
   static KeyResult withValueOf(DataRecord record) {
-    return new KeyResult(Code.VALUE, record.revision(), true, 0, record.value());
+    return new KeyResult(Code.VALUE, record.revision(), /* existed= */ true, 0, record.value());
   }
 
   public static KeyResult overQuota(ByteString prefix) {
-    return new KeyResult(Code.OVER_QUOTA, 0, false, 0, prefix);
+    return new KeyResult(Code.OVER_QUOTA, 0, /* existed= */ false, 0, prefix);
   }
 
   static KeyResult wrongType(DataRecord record) {
-    return new KeyResult(Code.WRONG_TYPE, record.revision(), true, record.type().getNumber());
+    return new KeyResult(
+        Code.WRONG_TYPE, record.revision(), /* existed= */ true, record.type().getNumber());
   }
 
   /**
@@ -98,7 +99,11 @@ public record KeyResult(Code code, long revision, boolean existed, long number, 
     }
     return decoded.code == Code.VALUE
         ? new KeyResult(
-            decoded.code, decoded.revision, true, 0, ByteString.copyFrom(reader.readRest()))
+            decoded.code,
+            decoded.revision,
+            /* existed= */ true,
+            0,
+            ByteString.copyFrom(reader.readRest()))
         : decoded;
   }
 

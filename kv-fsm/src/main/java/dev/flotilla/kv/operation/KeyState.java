@@ -58,7 +58,8 @@ public record KeyState(@Nullable DataRecord stored, long nextRevision, long cloc
 
   /** Returns the record that results from writing a string value. */
   DataRecord withValue(ByteString value, long expiresAtMillis) {
-    return withValue(value, ValueType.VALUE_TYPE_STRING, false, expiresAtMillis, 0);
+    return withValue(
+        value, ValueType.VALUE_TYPE_STRING, /* keepsParts= */ false, expiresAtMillis, 0);
   }
 
   /**

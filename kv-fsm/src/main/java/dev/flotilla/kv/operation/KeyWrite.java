@@ -13,14 +13,14 @@ import org.jspecify.annotations.Nullable;
  */
 public record KeyWrite(@Nullable DataRecord record, long slotRevision, boolean notifiesWatchers) {
   static KeyWrite ofValue(DataRecord record) {
-    return new KeyWrite(record, record.changeRevision(), true);
+    return new KeyWrite(record, record.changeRevision(), /* notifiesWatchers= */ true);
   }
 
   static KeyWrite ofExpiry(DataRecord record) {
-    return new KeyWrite(record, record.changeRevision(), false);
+    return new KeyWrite(record, record.changeRevision(), /* notifiesWatchers= */ false);
   }
 
   static KeyWrite ofRemoval(long slotRevision) {
-    return new KeyWrite(null, slotRevision, true);
+    return new KeyWrite(null, slotRevision, /* notifiesWatchers= */ true);
   }
 }

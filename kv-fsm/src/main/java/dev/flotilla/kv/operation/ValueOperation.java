@@ -67,6 +67,7 @@ enum ValueOperation implements KeyOperation {
       if (!key.satisfies(put.getCondition())) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
       }
+      // The key's record, or null if the key is absent or has expired.
       DataRecord current = key.live();
       if (put.getKeepParts() && current != null && current.type() != put.getType()) {
         return Evaluation.unchanged(key, Code.CONDITION_FAILED, 0);
@@ -108,7 +109,9 @@ enum ValueOperation implements KeyOperation {
           delete.getCondition(),
           delete.getReturnValue(),
           _ ->
-              new Evaluation(KeyWrite.ofRemoval(revision), new KeyResult(Code.OK, revision, true)));
+              new Evaluation(
+                  KeyWrite.ofRemoval(revision),
+                  new KeyResult(Code.OK, revision, /* existed= */ true)));
     }
   };
 

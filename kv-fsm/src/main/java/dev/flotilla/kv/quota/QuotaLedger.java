@@ -39,9 +39,16 @@ public final class QuotaLedger implements KeyListener {
   private static final QuotaState[] NONE = {};
   private static final byte[] NO_RULES = {};
 
+  /**
+   * The group's storage, whose staged writes buffer the changes of the log entries being applied.
+   */
   private final ReplicatedState state;
+
   private final QuotaGroup group;
+
+  /** The stored usage of each quota in each slot, by measure. */
   private final Map<QuotaMeasure, SlotCounts> counts = new EnumMap<>(QuotaMeasure.class);
+
   private final AccessTimeTable accessTimes;
 
   /** The quotas, sorted by prefix. */

@@ -146,7 +146,10 @@ final class QuotaState {
         : KeyCodec.orderedIndexKey(end);
   }
 
-  /** Stores the numbers of evicted keys and rejected writes. */
+  /**
+   * Stores the numbers of evicted keys and rejected writes. The staged writes buffer the changes of
+   * the log entries being applied.
+   */
   void saveStatistics(ReplicatedState state) {
     RecordWriter writer =
         new RecordWriter(16)

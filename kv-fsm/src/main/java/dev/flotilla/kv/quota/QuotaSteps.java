@@ -60,7 +60,10 @@ public final class QuotaSteps {
 
   private final KvEngine engine;
   private final ReplicatedState state;
+
+  /** Reports which slots this Raft group serves. */
   private final QuotaGroup group;
+
   private final QuotaLedger ledger;
   private final RecordStore records;
   private final Writer writer;
@@ -141,6 +144,7 @@ public final class QuotaSteps {
     if (!(nextScan() instanceof PendingScan(QuotaState quota, UsageCounter counter))) {
       return;
     }
+    // Take the next keys under the quota's prefix from the group's sorted index of key names.
     List<ByteString> names = new ArrayList<>();
     state.scanWithinPrefix(
         KeyCodec.orderedIndexKey(ByteString.copyFrom(Objects.requireNonNull(counter.scanCursor))),
@@ -238,6 +242,7 @@ public final class QuotaSteps {
           new ServedSlotsUsage(ledger, group, quota.evictableCounter().measure).bytes(quota)
               - find.getGoal().getBytes();
       if (excess > 0) {
+        // Add victims to the result, chosen by approximate LRU.
         new VictimSearch(engine, group, records, ledger.accessTimes(), quota, find, excess)
             .run(nowMillis, result);
       }

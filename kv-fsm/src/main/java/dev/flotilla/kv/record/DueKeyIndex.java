@@ -27,6 +27,9 @@ public final class DueKeyIndex implements KeyListener {
   private static final byte[] EMPTY = new byte[0];
   private static final byte[] END = entry(Long.MAX_VALUE, EMPTY);
 
+  /**
+   * The group's storage, whose staged writes buffer the changes of the log entries being applied.
+   */
   private final ReplicatedState state;
 
   /** A lower bound of all entries, so that a scan need not pass the tombstones of removed ones. */
@@ -41,7 +44,10 @@ public final class DueKeyIndex implements KeyListener {
     floor = KeyCodec.DUE_KEYS;
   }
 
-  /** Returns the index entry of a data record, or null if it has none. */
+  /**
+   * Returns the index entry of a data record, or null if it has none. Keys outside Redis's numbered
+   * databases are not indexed.
+   */
   static byte @Nullable [] entryOf(byte[] key, @Nullable DataRecord record) {
     FieldExpiry fields = record == null ? null : record.fieldExpiry();
     return fields == null || fields.dueAt() == 0 || Databases.of(key) == Databases.NONE

@@ -36,7 +36,7 @@ public record IntentRecord(
   public static IntentRecord granted(@Nullable DataRecord stored) {
     long expiresAtMillis = stored == null ? 0 : stored.expiresAtMillis();
     return new IntentRecord(
-        true,
+        /* isGranted= */ true,
         stored != null,
         0,
         0,

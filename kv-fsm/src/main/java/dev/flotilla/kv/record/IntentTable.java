@@ -155,8 +155,8 @@ public final class IntentTable {
   }
 
   /**
-   * Returns the time of the first pending write of each header in the given slots that affects the
-   * Redis database.
+   * Returns the time of the first pending write of each header in the given slots whose writes
+   * affect the Redis database with this number.
    */
   public LongStream writtenAtMillis(int database, IntPredicate slots) {
     return bySlot.entrySet().stream()

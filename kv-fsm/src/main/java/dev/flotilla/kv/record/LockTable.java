@@ -116,6 +116,7 @@ public final class LockTable {
         throw new IllegalStateException("the index names a lock or a decision that is not there");
       }
       RecordKind kind = RecordKind.of(key);
+      // Calls replaceLocks, replaceHeader or replaceDecision, depending on the record's kind.
       kind.updateLockTable(key, null, kind.parse(stored), this);
     }
   }
@@ -250,7 +251,8 @@ public final class LockTable {
   }
 
   private static KeyLock lowerBound(ByteString key) {
-    return new KeyLock(key, Attempt.getDefaultInstance(), SlotLock.getDefaultInstance(), false, 0);
+    return new KeyLock(
+        key, Attempt.getDefaultInstance(), SlotLock.getDefaultInstance(), /* writes= */ false, 0);
   }
 
   /** Returns the lock records and headers by record key. The caller must not modify the map. */

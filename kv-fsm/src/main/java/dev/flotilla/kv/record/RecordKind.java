@@ -40,6 +40,8 @@ public enum RecordKind {
 
     @Override
     void expire(ExpiryIndex.DueEntry due, RecordStore store) {
+      // Deletes the session if it has been unused for long enough, and otherwise schedules another
+      // check.
       store.sessions().sweep(due);
     }
   },
@@ -240,6 +242,7 @@ public enum RecordKind {
 
     @Override
     void expire(ExpiryIndex.DueEntry due, RecordStore store) {
+      // Deletes a limited number of the parts, and leaves the rest to later log entries.
       store.parts().sweep(due.recordKey());
     }
   };

@@ -139,8 +139,9 @@ public final class RecordStore {
         expiry.add(after.expiresAtMillis(), key);
       }
     }
-    // Most kinds of record have an index entry for as long as they exist. An intent has one only if
-    // its write creates the key, so an update may add or remove the entry.
+    // Update the index, if any, that lists this kind of record, such as the ordered index of user
+    // keys. Most records keep their entry for as long as they exist. An intent has one only if its
+    // write creates the key, so an update may add or remove the entry.
     if (before == null || after == null || kind == RecordKind.INTENT) {
       reindex(
           kind,
@@ -150,6 +151,7 @@ public final class RecordStore {
     kind.updateLockTable(key, before, after, locks);
     summaries.replace(key, before, after);
     kind.reportChangedKeys(key, after, changes);
+    // The old record's hash suffices to update the digest.
     RecordHash hash = before == null ? null : before.hash();
     byte[] bytes = after == null ? null : after.bytes();
     return kind.isShortLived()

@@ -49,7 +49,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   private final S state;
   private final ExpiryIndex expiry;
 
-  /** The last position known to be flushed. A restart resumes at or after this position. */
+  /** The last log position known to be flushed. A restart resumes at or after this position. */
   private volatile AppliedPosition durable;
 
   private boolean failed;
@@ -155,7 +155,8 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     try {
       state.commit(position);
     } catch (NoSpaceException e) {
-      // Nothing has reached the engine, so reload its state. The node applies these entries again.
+      // The batch's writes are only staged (buffered in memory), so drop them and reload the
+      // engine's state. The node applies these entries again.
       state.discardStaged();
       expiry.load();
       failed = false;

@@ -59,7 +59,7 @@ public final class ExpiryIndex {
   public void add(long atMillis, byte[] recordKey) {
     additions++;
     byte[] key = RecordKeys.expiry(atMillis, recordKey);
-    listener.beforeChange(key, true);
+    listener.beforeChange(key, /* present= */ true);
     staged.putNew(key, EMPTY);
     if (atMillis <= floorMillis) {
       floorMillis = atMillis;
@@ -69,7 +69,7 @@ public final class ExpiryIndex {
 
   public void remove(long atMillis, byte[] recordKey) {
     byte[] key = RecordKeys.expiry(atMillis, recordKey);
-    listener.beforeChange(key, false);
+    listener.beforeChange(key, /* present= */ false);
     staged.delete(key);
     if (atMillis == floorMillis) {
       floorExact = false;

@@ -137,6 +137,7 @@ public abstract class ReplicatedState {
     long change = StateDigest.changeFromHash(key, before, after);
     digest += change;
     if (before != null) {
+      // The engine schedules compactions by how many stored bytes have become obsolete.
       staged.addFreedBytes(
           after == null ? key.length + before.bytes() : Math.max(0, before.bytes() - after.length));
     }

@@ -34,7 +34,12 @@ import org.jspecify.annotations.Nullable;
 public final class SessionTable {
   private static final Answer OUT_OF_RANGE = new Invalid("the sequence number is out of range");
 
+  /**
+   * The stored records, and the replicated clock (the latest timestamp in the applied log). {@code
+   * replace} takes a record's old and new value, each null if absent.
+   */
   private final ReplicatedState state;
+
   private final ExpiryIndex expiry;
   private final Supplier<? extends SessionLimits> limits;
 

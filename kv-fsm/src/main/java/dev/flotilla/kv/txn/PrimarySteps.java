@@ -102,6 +102,7 @@ public final class PrimarySteps {
     }
     SubTransaction subTxn =
         new SubTransaction(group, records, commit.getPart(), commit.getKeep(), group.clockMillis());
+    // A Commit lists the locks that the transaction has taken in earlier steps, if any.
     CommandResult refusal = commit.getLocksCount() == 0 ? null : checkFence(commit);
     refusal = refusal != null ? refusal : subTxn.validate();
     refusal = refusal != null ? refusal : subTxn.checkLockConflicts(_ -> true);
@@ -126,6 +127,7 @@ public final class PrimarySteps {
     if (commit.getKeep() == Keep.KEEP_NOTHING) {
       return response;
     }
+    // Apply this group's writes, and collect their slots.
     Set<Integer> changed = subTxn.store();
     if (commit.getLocksCount() > 0) {
       records.replace(

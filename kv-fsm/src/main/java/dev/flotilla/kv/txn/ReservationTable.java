@@ -93,7 +93,7 @@ public final class ReservationTable {
   /**
    * Reserves the keys of the given operations, and renews the batch's other reservations.
    *
-   * @param subTxn the operations that the batch has sent to this group
+   * @param subTxn this group's part of the transaction: the operations that the batch has sent here
    * @return whether the batch has priority on all the keys. If not, another batch will probably
    *     change what it reads
    */

@@ -254,7 +254,7 @@ public final class SubTransaction {
 
   /** Runs the operations in order. Returns their results, or the first failure. */
   public CommandResult evaluate() {
-    return evaluate(false);
+    return evaluate(/* allowsPartial= */ false);
   }
 
   /**

@@ -9,8 +9,8 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The services of a Raft group's state machine that transaction steps need, apart from record
- * storage.
+ * The services of a Raft group's state machine that transaction steps (the commands of a two-phase
+ * commit, such as prepare and commit) need, apart from record storage.
  */
 public interface TxnGroup {
   /** Returns the group's replicated time, which advances with the timestamps of log entries. */

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers the queries that transactions send to one Raft group: snapshot reads, and listings of
- * unfinished two-phase commits. Each public method fills in and builds the given result.
+ * unfinished two-phase commits. An {@link Attempt} identifies one try at committing a transaction.
+ * Each public method fills in and builds the given result.
  */
 public final class TxnQueries {
   /**
@@ -140,9 +141,9 @@ public final class TxnQueries {
     LockTable table = records.locks();
     UnfinishedPage.Builder page = UnfinishedPage.newBuilder();
     int listedLocks = 0;
-    for (byte[] key = next(list.getFrom().toByteArray(), true);
+    for (byte[] key = next(list.getFrom().toByteArray(), /* inclusive= */ true);
         key != null;
-        key = next(key, false)) {
+        key = next(key, /* inclusive= */ false)) {
       LockTable.Locks locks = table.locks().get(key);
       DecisionRecord decision = table.decisions().get(key);
       long sinceMillis =

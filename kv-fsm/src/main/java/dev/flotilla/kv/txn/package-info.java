@@ -55,11 +55,11 @@
  *   <li><b>The coordinator fails.</b> The resolver lists old locks and decisions, and finishes
  *       them. The locks remain while the primary's group has no majority.
  *   <li><b>A slot migrates.</b> Locks, decisions and fences are records of their slot, and migrate
- *       with it. A slot rejects every step during the handover.
+ *       with it. A slot rejects every step while its ownership is being transferred.
  *   <li><b>The disk is full.</b> Resolve, Forget and Abort are still accepted.
- *   <li><b>The cluster is restored.</b> The restore resolves all locks by the decisions in the
- *       backup's consistent cut. A coordinator may outlive the restore, so Commit rejects lock
- *       numbers up to the revision at which the restored state begins.
+ *   <li><b>The cluster is restored.</b> The restore resolves all locks by the decisions that had
+ *       been stored at the restored point in time. A coordinator may outlive the restore, so Commit
+ *       rejects lock numbers up to the revision at which the restored state begins.
  *   <li><b>A group is recovered after losing its majority.</b> The group keeps its locks and
  *       decisions. If it has lost a step, a transaction may remain partially applied.
  * </ul>

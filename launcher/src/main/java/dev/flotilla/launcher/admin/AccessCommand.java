@@ -110,7 +110,8 @@ public final class AccessCommand implements Callable<Integer> {
       })
   int recover(@Mixin ClusterOptions options) {
     // False spares the replicas from computing a checksum of their data for status replies.
-    try (ClusterConnection cluster = options.connect(Duration.ofSeconds(3), false)) {
+    try (ClusterConnection cluster =
+        options.connect(Duration.ofSeconds(3), /* stateHash= */ false)) {
       String token = AccessRecovery.newRootToken(cluster);
       options.print(
           terminal,

@@ -64,7 +64,8 @@ public final class BalancersCommand implements Callable<Integer> {
           options.client().get("/api/status"), "balancers", BalancerSummary.class);
     }
     try (ClusterConnection cluster =
-            new ClusterConnection(options.cluster().config(), STATUS_TIMEOUT, false);
+            new ClusterConnection(
+                options.cluster().config(), STATUS_TIMEOUT, /* stateHash= */ false);
         ClusterViewFetcher views = new ClusterViewFetcher(cluster, STATUS_TIMEOUT)) {
       return views.fetch().balancers();
     }

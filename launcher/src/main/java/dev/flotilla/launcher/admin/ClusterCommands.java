@@ -246,7 +246,8 @@ public interface ClusterCommands {
           Duration timeout)
       throws InterruptedException {
     StateComparison comparison = new StateComparison();
-    try (ClusterConnection cluster = options.connect(Duration.ofSeconds(35), true)) {
+    try (ClusterConnection cluster =
+        options.connect(Duration.ofSeconds(35), /* stateHash= */ true)) {
       terminal().progress("looking for replicas at the same index");
       comparison.poll(cluster, timeout);
     }
@@ -315,11 +316,12 @@ public interface ClusterCommands {
     }
     boolean serving = true;
     Deque<String> recentEvents = new ArrayDeque<>();
-    try (ClusterConnection cluster = options.connect(Duration.ofMillis(900), false);
+    try (ClusterConnection cluster =
+            options.connect(Duration.ofMillis(900), /* stateHash= */ false);
         ClusterViewFetcher views = new ClusterViewFetcher(cluster, Duration.ofMillis(900))) {
       for (long polls = 1; count == 0 || polls <= count; polls++) {
         ClusterView view = views.fetch();
-        ClusterTable table = new ClusterTable(cluster.config(), view, false);
+        ClusterTable table = new ClusterTable(cluster.config(), view, /* withHash= */ false);
         serving = table.isServing();
         // The first view contains all events from before the command started.
         List<ClusterEvent> events = polls == 1 ? List.of() : view.events();

@@ -41,9 +41,9 @@ final class ClusterViewFetcher implements AutoCloseable {
 
   ClusterView fetch() {
     ClusterView view = cluster.fetchView();
-    // Balancers report the requests that they rejected because of a limit to in-memory aggregators
-    // on the metadata group's nodes. A node loses these reports when it restarts, so all voters are
-    // queried.
+    // Refusals are Redis commands that a balancer rejected for exceeding a limit, such as that on
+    // memory. Balancers report them to an aggregator on the metadata group's nodes, which keeps
+    // them only in memory. A restart loses them, so all voters are queried.
     List<CompletableFuture<List<LimitRefusal>>> refusals =
         metaGroup(view)
             .flatMap(group -> group.voters().stream())
@@ -54,6 +54,7 @@ final class ClusterViewFetcher implements AutoCloseable {
     boolean metaHasQuorum = metaGroup(view).anyMatch(ClusterView.Group::acceptsWrites);
     return (metaHasQuorum ? withMetadata(view) : view)
         .withBalancers(
+            // Add the balancers of the configuration file that have not registered.
             KnownBalancers.merge(readBalancerRoster(view), metaHasQuorum, cluster.config()))
         .withRefusals(
             RecentRefusals.merge(refusals.stream().map(CompletableFuture::join).toList()));

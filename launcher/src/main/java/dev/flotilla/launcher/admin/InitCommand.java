@@ -71,7 +71,8 @@ public final class InitCommand implements Callable<Integer> {
     ClusterConfig config = options.cluster().config();
     SettingWarnings.ofFile(config).forEach(terminal::printErr);
     // With false, the replicas compute no hash of their state.
-    try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false)) {
       BootstrapChecks nodes =
           new BootstrapChecks(
               config, cluster, terminal, timeout, options.cluster().commandSuffix());

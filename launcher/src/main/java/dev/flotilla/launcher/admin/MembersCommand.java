@@ -92,10 +92,11 @@ public final class MembersCommand implements Callable<Integer> {
               arity = "0..1",
               description = "The group, as in g1. Default: all groups.")
           @Nullable String group) {
-    try (ClusterConnection cluster = options.connect(STATUS_TIMEOUT, false)) {
+    try (ClusterConnection cluster = options.connect(STATUS_TIMEOUT, /* stateHash= */ false)) {
       String groupFilter = group == null ? null : cluster.config().groupNamed(group).name();
       ClusterView view = cluster.fetchView().restrictTo(groupFilter);
       ClusterConfig config = cluster.config();
+      // The diagnosis lists the cluster's problems ("findings") with their remedies.
       Diagnosis diagnosis = view.diagnosis();
       List<?> groups = view.groups().stream().map(each -> document(config, each)).toList();
       Object document = ClusterTable.document("groups", groups, view);

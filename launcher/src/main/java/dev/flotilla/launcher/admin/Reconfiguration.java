@@ -69,7 +69,8 @@ final class Reconfiguration implements AutoCloseable {
     this.terminal = terminal;
     this.options = options;
     // False spares the replicas from computing a checksum of their data for status replies.
-    this.cluster = new ClusterConnection(options.cluster().config(), STATUS_TIMEOUT, false);
+    this.cluster =
+        new ClusterConnection(options.cluster().config(), STATUS_TIMEOUT, /* stateHash= */ false);
     try {
       this.config = cluster.config();
       this.group = config.groupNamed(group);

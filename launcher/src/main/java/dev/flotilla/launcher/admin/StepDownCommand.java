@@ -68,7 +68,8 @@ public final class StepDownCommand implements Callable<Integer> {
     if (cluster.group(target).isEmpty()) {
       // The node, or some of its groups, may have been added after the cluster file was written.
       // False means that the replicas need not report state hashes.
-      try (ClusterConnection connection = new ClusterConnection(cluster, TIMEOUT, false)) {
+      try (ClusterConnection connection =
+          new ClusterConnection(cluster, TIMEOUT, /* stateHash= */ false)) {
         cluster = connection.config();
       }
     }
@@ -95,7 +96,8 @@ public final class StepDownCommand implements Callable<Integer> {
   }
 
   private int stepDownNode(ClusterConfig config, ClusterConfig.Node node) {
-    try (ClusterConnection cluster = new ClusterConnection(config, TIMEOUT, false)) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(config, TIMEOUT, /* stateHash= */ false)) {
       TransferLeadershipReply reply =
           cluster
               .admin()

@@ -79,7 +79,7 @@ public final class UpgradeCommand implements Callable<Integer> {
           "As in: flotilla upgrade finalize");
     }
     // With false, the replicas compute no hash of their state.
-    try (ClusterConnection cluster = options.connect(TIMEOUT, false)) {
+    try (ClusterConnection cluster = options.connect(TIMEOUT, /* stateHash= */ false)) {
       if (action != null) {
         return finalizeUpgrade(cluster);
       }
@@ -144,7 +144,7 @@ public final class UpgradeCommand implements Callable<Integer> {
       throw CommandFailure.noQuorum("No node answers.", "See flotilla status.");
     }
     boolean finalized = report.level() >= Levels.NEWEST;
-    List<String> obstacles = finalized ? List.of() : report.obstacles(false);
+    List<String> obstacles = finalized ? List.of() : report.obstacles(/* force= */ false);
     List<String> lines = new ArrayList<>(List.of(table(report).text(terminal), ""));
     lines.add(
         report.oldClients().isEmpty()

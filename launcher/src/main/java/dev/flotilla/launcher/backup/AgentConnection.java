@@ -63,6 +63,8 @@ final class AgentConnection implements AutoCloseable {
     long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
     for (boolean first = true; ; first = false) {
       try {
+        // A target records the location after which its lease is named. The predicate tests whether
+        // that is another location, in which case this target is a copy and needs a separate lease.
         WriterSession session =
             WriterSession.open(
                 source,

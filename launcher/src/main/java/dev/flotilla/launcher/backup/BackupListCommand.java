@@ -34,7 +34,8 @@ import picocli.CommandLine.Parameters;
  * Implements {@code flotilla backup list}, which shows the backups and restorable time ranges in a
  * target (a backup storage location). The output is grouped by generation (one history of a
  * cluster; each restore starts a new one). A backup's time is that of its cut, the consistent set
- * of log positions that it captures.
+ * of log positions that it captures. The archive is the target's content: the backups, and any Raft
+ * logs that were copied between them.
  */
 @Command(
     name = "list",

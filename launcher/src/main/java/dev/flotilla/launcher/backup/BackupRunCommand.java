@@ -204,6 +204,7 @@ final class BackupRunCommand implements Callable<Integer> {
                 "finishing",
                 () -> {
                   tasks.subList(0, 2).forEach(CompletableFuture::join);
+                  // Archive the remaining committed log entries.
                   service.finish();
                 })
             .get(STOP_TIMEOUT.toSeconds(), TimeUnit.SECONDS);

@@ -74,6 +74,8 @@ final class BackupVerifyCommand implements Callable<Integer> {
   public Integer call() {
     ProgressMeter progress =
         ProgressDisplay.meter(output.json() ? terminal.stderrOnly() : terminal);
+    // The result of verifying the archive (the target's backups and Raft logs): the errors, and the
+    // backups that they affect.
     ArchiveVerifier.Findings findings;
     RestorePreview preview;
     String location;
@@ -86,7 +88,7 @@ final class BackupVerifyCommand implements Callable<Integer> {
               open.generations(generationFilter),
               deep ? point -> replay(archive, point, progress) : null,
               progress);
-      // Also report which point a restore would select by default.
+      // Also report the point in time that a restore would select by default.
       preview = RestorePreview.of(archive, findings.generations());
     } catch (IOException | StateStorageException e) {
       // If the work directory is full, the error says how much space the replay needs.
@@ -142,6 +144,10 @@ final class BackupVerifyCommand implements Callable<Integer> {
     return intact ? ExitCode.DONE : ExitCode.FAILED;
   }
 
+  /**
+   * Applies a backup and the log after it to scratch state machines, and returns the problems found
+   * in their states.
+   */
   private List<String> replay(Archive archive, RestorePoint point, ProgressMeter progress)
       throws IOException {
     try (WorkDirectory work = new WorkDirectory(workDirectory)) {

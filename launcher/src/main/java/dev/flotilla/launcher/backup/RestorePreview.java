@@ -28,11 +28,12 @@ record RestorePreview(String text, Map<String, @Nullable Object> document, boole
 
   static RestorePreview of(Archive archive, List<Generation> generations) throws IOException {
     try {
-      // If a backup is damaged, the restore falls back to an earlier backup that reaches the same
-      // cut.
+      // The archive is the stored backups and logs. If a backup is damaged, the restore falls back
+      // to an earlier backup whose log reaches the same cut.
       RestorePoint point = DamageFallback.previewNewest(archive, generations);
       String time = Instant.ofEpochMilli(CutTime.of(point.cut())).toString();
       String backup = point.backup().getId();
+      // The notices warn the operator that this cut may not be the intended one.
       List<String> lines = new ArrayList<>(point.notices());
       lines.addFirst(
           "A restore without --to takes the cut %s of the generation %s."
@@ -40,7 +41,7 @@ record RestorePreview(String text, Map<String, @Nullable Object> document, boole
       return new RestorePreview(
           String.join(System.lineSeparator(), lines),
           Json.object("generation", point.generation(), "time", time, "backup", backup),
-          false);
+          /* damaged= */ false);
     } catch (ArchiveException e) {
       if (e.reason() == ArchiveException.Reason.UNAVAILABLE) {
         throw e;

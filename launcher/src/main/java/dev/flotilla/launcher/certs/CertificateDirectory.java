@@ -132,7 +132,7 @@ public final class CertificateDirectory {
       trusted.addAll(authorities());
     }
     writeKey(CA, authority.key());
-    write(CA + CERTIFICATE_SUFFIX, trusted, false);
+    write(CA + CERTIFICATE_SUFFIX, trusted, /* secret= */ false);
   }
 
   /** Returns the certificates of the trusted CAs, with the signing CA first. */
@@ -141,7 +141,7 @@ public final class CertificateDirectory {
   }
 
   public void distrustEarlierAuthorities() throws IOException {
-    write(CA + CERTIFICATE_SUFFIX, authorities().subList(0, 1), false);
+    write(CA + CERTIFICATE_SUFFIX, authorities().subList(0, 1), /* secret= */ false);
   }
 
   /**
@@ -173,10 +173,10 @@ public final class CertificateDirectory {
       List<X509Certificate> replaced = new ArrayList<>(replacedCertificates());
       replaced.add(certificate(name));
       replaced.removeIf(old -> isExpired(old, now));
-      write(REPLACED_FILE, replaced, false);
+      write(REPLACED_FILE, replaced, /* secret= */ false);
     }
     writeKey(name, created.key());
-    write(name + CERTIFICATE_SUFFIX, List.of(created.certificate()), false);
+    write(name + CERTIFICATE_SUFFIX, List.of(created.certificate()), /* secret= */ false);
   }
 
   /** Returns the holders' certificates by file name, without extension. */
@@ -264,7 +264,7 @@ public final class CertificateDirectory {
       }
     }
     lists.add(authority.revoke(all, previous, now));
-    write(CA + CRL_SUFFIX, lists, false);
+    write(CA + CRL_SUFFIX, lists, /* secret= */ false);
   }
 
   /**
@@ -299,7 +299,7 @@ public final class CertificateDirectory {
   }
 
   private void writeKey(String name, PrivateKey key) throws IOException {
-    write(name + KEY_SUFFIX, List.of(new JcaPKCS8Generator(key, null)), true);
+    write(name + KEY_SUFFIX, List.of(new JcaPKCS8Generator(key, null)), /* secret= */ true);
   }
 
   private void write(String name, List<?> objects, boolean secret) throws IOException {

@@ -58,7 +58,7 @@ public final class RootToken {
         return Optional.of(warning(last.problem));
       }
       new CertificateDirectory(tls.directory())
-          .write(ProcessFile.ROOT_TOKEN, last.token + "\n", true);
+          .write(ProcessFile.ROOT_TOKEN, last.token + "\n", /* secret= */ true);
       return Optional.empty();
     }
   }

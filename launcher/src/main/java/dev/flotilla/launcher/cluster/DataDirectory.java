@@ -139,7 +139,7 @@ public final class DataDirectory {
    */
   public ClusterConfig prepare(LocalLayout layout, Overrides overrides)
       throws IOException, InterruptedException {
-    return prepare(layout, false, overrides);
+    return prepare(layout, /* secure= */ false, overrides);
   }
 
   /**
@@ -284,7 +284,7 @@ public final class DataDirectory {
    */
   public void markBootstrapped() throws IOException, InterruptedException {
     if (storedConfig().filter(ClusterConfig::bootstrap).isPresent()) {
-      update(Overrides.none(), stored -> stored.orElseThrow().withBootstrap(false));
+      update(Overrides.none(), stored -> stored.orElseThrow().withBootstrap(/* isNew= */ false));
     }
   }
 

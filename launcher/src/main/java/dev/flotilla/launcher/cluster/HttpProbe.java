@@ -27,8 +27,9 @@ public final class HttpProbe {
   }
 
   /**
-   * Returns whether a balancer is running and not partitioned from the cluster. Also returns true
-   * for a balancer whose release lacks this endpoint.
+   * Returns whether a balancer is running and not partitioned from the cluster. A balancer reports
+   * "minority" if it reaches some nodes, but no majority of any group. Also returns true for a
+   * balancer whose release lacks this endpoint.
    */
   public static boolean reachesCluster(String address) {
     Result result = get(address, "/reachz");

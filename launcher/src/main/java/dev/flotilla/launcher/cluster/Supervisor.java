@@ -173,6 +173,7 @@ public final class Supervisor implements AutoCloseable {
     Map<String, SupervisedProcess> before = Map.copyOf(processes);
     before.forEach(this::removeIfExited);
     inboxTask.run(this::handleRequests);
+    // If the cluster has removed or refused a node in this JVM, stop that node.
     Optional<String> removalReason =
         jvmCluster == null ? Optional.empty() : jvmCluster.stopRemovedNode();
     removalReason.ifPresent(terminal::line);
@@ -236,6 +237,7 @@ public final class Supervisor implements AutoCloseable {
     }
   }
 
+  /** Adopts the running process with the given id or, without an id, starts the named node. */
   private void handleRequest(String name, long pid) throws IOException {
     if (pid > 0) {
       FlotillaProcess.find(pid)

@@ -29,7 +29,8 @@ public final class SupervisorInbox {
   private final Path directory;
 
   /**
-   * A request to adopt or start the process of a node or balancer.
+   * A request to start the process of a node or balancer, or to adopt (begin to supervise) one that
+   * was started manually.
    *
    * @param pid the id of the process to adopt, or 0 to start a new process
    * @param name the name of the node or balancer

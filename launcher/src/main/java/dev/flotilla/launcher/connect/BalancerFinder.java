@@ -104,7 +104,8 @@ final class BalancerFinder {
 
   private static List<BalancerSummary> fetchRegistered(ClusterOption cluster) {
     // False spares the replicas from computing a checksum of their data for status replies.
-    try (ClusterConnection nodes = new ClusterConnection(cluster.config(), META_TIMEOUT, false)) {
+    try (ClusterConnection nodes =
+        new ClusterConnection(cluster.config(), META_TIMEOUT, /* stateHash= */ false)) {
       // The layout (the cluster's topology) includes the feature level, the cluster-wide format
       // version. Balancers register only from release 0.6's level on.
       if (nodes.layoutMessage().getLevel().getLevel() < Levels.V0_6) {
@@ -112,6 +113,7 @@ final class BalancerFinder {
       }
       try (MetaConnection meta =
           new MetaConnection(FileLayout.of(nodes.config()), nodes.network())) {
+        // Keep the running balancers, except those with a loopback address on another machine.
         return KnownBalancers.reachableFrom(
             LocalHost.name().orElse(""), KnownBalancers.read(meta.store(), META_TIMEOUT));
       }

@@ -129,6 +129,7 @@ public record BootstrapChecks(
   public void requireSameClusterFile() {
     Layout expected = FileLayout.of(config);
     List<String> addresses = List.copyOf(config.grpcAddresses().values());
+    // Each source fetches the layout from one address.
     try (LayoutSources sources = new LayoutSources(addresses, cluster.network(), null)) {
       for (int i = 0; i < addresses.size(); i++) {
         Layout actual = Layout.of(sources.all().get(i).fetch(timeout).join());

@@ -126,8 +126,8 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /**
-   * Refreshes the layout asynchronously for later views. Queries at most one node per second,
-   * round-robin.
+   * Refreshes the layout asynchronously for later calls of {@link #fetchView}. Queries at most one
+   * node per second, round-robin.
    */
   private synchronized void refresh() {
     if (System.nanoTime() - lastRefreshNanos >= REFRESH_INTERVAL_NANOS) {
@@ -159,8 +159,9 @@ public final class ClusterConnection implements AutoCloseable {
   }
 
   /**
-   * Requests the status of all nodes in parallel. The first call retries once after a timeout: on a
-   * busy machine, loading classes and connecting can take that long and would look like an outage.
+   * Requests the status of all nodes in parallel, and merges the responses into one view of the
+   * cluster. The first call retries once after a timeout: on a busy machine, loading classes and
+   * connecting can take that long and would look like an outage.
    */
   public ClusterView fetchView() {
     boolean first = !hasFetchedView.getAndSet(true);

@@ -108,7 +108,7 @@ public final class ClusterUpgrade {
     if (!nodes.isEmpty()) {
       return "Every member must answer. Run this again when flotilla status shows them all.";
     }
-    if (!report.obstacles(true).isEmpty()) {
+    if (!report.obstacles(/* force= */ true).isEmpty()) {
       return "Run this again when flotilla status shows that this has passed.";
     }
     return report.obstacles(force).isEmpty()

@@ -230,7 +230,7 @@ public final class HttpApi {
       }
       throw new IOException("the answer was cut off");
     } catch (IOException e) {
-      throw ioFailure(true, e);
+      throw ioFailure(/* isRead= */ true, e);
     }
   }
 
@@ -335,7 +335,7 @@ public final class HttpApi {
       refusal.setAll(response.document());
       return Optional.of(refusal.put("status", status));
     } catch (IOException e) {
-      throw ioFailure(false, e);
+      throw ioFailure(/* isRead= */ false, e);
     }
   }
 

@@ -69,7 +69,8 @@ public record Readiness(ClusterView view, List<String> missing) {
       throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
     // False means that the nodes' status omits the replicas' state hashes.
-    try (ClusterConnection cluster = new ClusterConnection(config, STATUS_TIMEOUT, false)) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(config, STATUS_TIMEOUT, /* stateHash= */ false)) {
       // Start from the groups and members that are cached in the nodes' data directories.
       cluster.setInitialLayout(CurrentLayout.lastKnown(config));
       while (true) {

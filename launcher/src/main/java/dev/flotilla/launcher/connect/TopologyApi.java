@@ -35,14 +35,15 @@ public final class TopologyApi {
     this.http = http;
   }
 
+  /** Returns the groups and nodes, and their progress towards the desired state. */
   public Overview overview() {
     return read(http.send("GET", GROUPS), Overview.class);
   }
 
   /**
-   * Returns the cause of the most severe health problem of each subject, such as a node or group,
-   * keyed by the subject's name. The map is empty with release 0.3, whose status reports no
-   * subjects.
+   * Returns the cause of the most severe finding (health problem) of each subject, such as a node
+   * or group, keyed by the subject's name. The map is empty with release 0.3, whose status reports
+   * no subjects.
    */
   public Map<String, String> problemCauses() {
     Map<String, String> causes = new HashMap<>();

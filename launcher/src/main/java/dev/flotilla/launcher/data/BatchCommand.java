@@ -142,7 +142,8 @@ public final class BatchCommand implements Callable<Integer> {
       String problem = HttpApi.problemText(result, 0);
       terminal.line(line.location() + ": " + terminal.red("failed: ") + problem);
     } else {
-      terminal.line(line.location() + ": " + line.describe(result, false));
+      terminal.line(
+          line.location() + ": " + line.describe(result, /* withChangeRevision= */ false));
     }
   }
 }

@@ -67,6 +67,7 @@ final class GuardedCommand {
     StopSignals signals = StopSignals.install();
     CompletableFuture<Optional<Lock>> acquired =
         CompletableFuture.supplyAsync(acquire, Thread::startVirtualThread);
+    // awaitOr waits for a stop signal or the future, and returns whether a signal has arrived.
     if (signals.awaitOr(acquired.exceptionally(_ -> Optional.empty()))) {
       return OptionalInt.of(signals.exitCode());
     }

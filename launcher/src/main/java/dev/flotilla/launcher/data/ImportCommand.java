@@ -138,6 +138,8 @@ public final class ImportCommand implements Callable<Integer> {
               line ->
                   terminal.printErr(
                       options.json() && !isRdb ? Json.text(Json.object("warning", line)) : line));
+      // If the input can be read twice, check() rejects a damaged or incomplete file before
+      // anything is written.
       KeySource source;
       if (isRdb) {
         RdbSource.check(input, options.progress(terminal, "checked"));
@@ -205,6 +207,7 @@ public final class ImportCommand implements Callable<Integer> {
     }
   }
 
+  /** Creates the writer that stores the imported keys in the cluster. */
   private StoreTarget storeTarget(StoreConnection cluster, int featureLevel, CopyReport report) {
     return new StoreTarget(
         cluster,

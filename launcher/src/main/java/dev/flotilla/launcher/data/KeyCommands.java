@@ -224,7 +224,7 @@ public interface KeyCommands {
     if (key == null) {
       throw CommandFailure.usage("Which key? KEY is missing.", "As in: flotilla delete greeting");
     }
-    Map<String, String> condition = preconditionHeaders(false, revision);
+    Map<String, String> condition = preconditionHeaders(/* absent= */ false, revision);
     Response response =
         options.client().send("DELETE", keyPath(key), condition, HttpApi.EMPTY_BODY);
     // The hint is present if the key looks like a wildcard pattern.

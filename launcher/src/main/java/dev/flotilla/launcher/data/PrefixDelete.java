@@ -39,6 +39,7 @@ final class PrefixDelete {
             "cursor",
             cursor);
     try {
+      // The argument of orFail is the key to name in an error, and this request has none.
       JsonNode page = api.send("DELETE", "/v1/kv" + query).orFail("").document();
       if (!page.path("deleted").isIntegralNumber()) {
         throw CommandFailure.failed(

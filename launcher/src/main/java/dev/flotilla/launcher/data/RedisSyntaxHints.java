@@ -156,9 +156,18 @@ final class RedisSyntaxHints {
       case "DELETE/2", "DEL/2", "UNLINK/2" -> Optional.of(newOperation("delete", key));
       case "GETDEL/2" -> Optional.of(newOperation("delete", key).put("return_value", true));
       // The SET options are the TTL, NX and XX.
-      case "SETNX/3" -> Optional.of(put(key, third, new RedisSetOptions("", true, false)));
+      case "SETNX/3" ->
+          Optional.of(
+              put(
+                  key,
+                  third,
+                  new RedisSetOptions("", /* ifAbsent= */ true, /* ifPresent= */ false)));
       case "SETEX/4", "PSETEX/4" ->
-          ttl.map(time -> put(key, arguments.get(3), new RedisSetOptions(time, false, false)));
+          ttl.map(time ->
+              put(
+                  key,
+                  arguments.get(3),
+                  new RedisSetOptions(time, /* ifAbsent= */ false, /* ifPresent= */ false)));
       case "EXPIRE/3", "PEXPIRE/3" -> ttl.map(time -> newOperation("touch", key).put("ttl", time));
       case "INCR/2" -> Optional.of(newOperation("add", key).put("delta", 1));
       case "DECR/2" -> Optional.of(newOperation("add", key).put("delta", -1));

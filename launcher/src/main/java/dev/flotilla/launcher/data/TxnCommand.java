@@ -155,7 +155,7 @@ public final class TxnCommand implements Callable<Integer> {
     if (options.json()) {
       terminal.line(line.document(result));
     } else {
-      terminal.line(line.location() + ": " + line.describe(result, true));
+      terminal.line(line.location() + ": " + line.describe(result, /* withChangeRevision= */ true));
     }
   }
 }

@@ -114,6 +114,7 @@ public final class TopCommand implements Callable<Integer> {
           "Clients send %s more requests a second straight to the nodes, whose keys are not known."
               .formatted(LoadFormat.rate(report.directPerSecond())));
     }
+    // Warn if the report does not cover all balancers.
     LoadFormat.warning(terminal, report.sources()).ifPresent(lines::add);
     // Findings are notable observations about the load, one sentence each.
     report.findings().forEach(finding -> lines.add(terminal.yellow(OneLine.printable(finding))));
@@ -140,7 +141,7 @@ public final class TopCommand implements Callable<Integer> {
 
   /**
    * Creates a table of rates. The numeric columns come first and have fixed widths, so that all
-   * tables line up.
+   * tables line up. A leading {@code >} right-aligns a column.
    */
   private static Table table(String title, String lastHeading) {
     return new Table(

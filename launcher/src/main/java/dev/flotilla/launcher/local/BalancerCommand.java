@@ -120,13 +120,20 @@ public final class BalancerCommand implements Callable<Integer> {
     // Starts logging (true allows a copy on standard output), and installs the signal handlers.
     StopSignals signals =
         ServerStartup.begin(
-            terminal, cluster, cluster.logDirectory(), overrides, log, true, supervised);
+            terminal,
+            cluster,
+            cluster.logDirectory(),
+            overrides,
+            log,
+            /* mayLogToStdout= */ true,
+            supervised);
     // A manually started balancer registers with a running "flotilla up", and stops with that
     // process.
     Optional<SupervisorInbox> supervisorInbox =
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
     ServerStartup.warnAboutTraceSettings(terminal);
     try (BalancerInstance _ = BalancerInstance.start(cluster, dashboardFeatures(), null)) {
+      // Sends the supervisor this process's id and the name of its log.
       supervisorInbox.ifPresent(inbox -> inbox.announce(log));
       terminal.line(
           "balancer of %s serves http on %s, pid %d"
@@ -138,6 +145,10 @@ public final class BalancerCommand implements Callable<Integer> {
     return ExitCode.DONE;
   }
 
+  /**
+   * Determines which of the cluster file's balancers this process runs, and returns its
+   * configuration.
+   */
   private ConfiguredBalancers.Selection select(Overrides overrides) {
     if (supervised) {
       return new ConfiguredBalancers.Selection(

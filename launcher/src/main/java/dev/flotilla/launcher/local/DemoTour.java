@@ -164,7 +164,8 @@ final class DemoTour {
     printStep("All replicas have the same state", "flotilla verify");
     StateComparison comparison = new StateComparison();
     // The argument true makes each replica report a hash of its state.
-    try (ClusterConnection cluster = new ClusterConnection(config, HASH_TIMEOUT, true)) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(config, HASH_TIMEOUT, /* stateHash= */ true)) {
       terminal.progress("waiting for replicas at the same index");
       if (!comparison.poll(cluster, WAIT_TIMEOUT)) {
         throw CommandFailure.noQuorum("Timed out waiting for replicas at the same index.", "");
@@ -228,7 +229,8 @@ final class DemoTour {
   }
 
   private ClusterView fetchView() {
-    try (ClusterConnection cluster = new ClusterConnection(config, REQUEST_TIMEOUT, false)) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(config, REQUEST_TIMEOUT, /* stateHash= */ false)) {
       return cluster.fetchView();
     }
   }
@@ -238,8 +240,10 @@ final class DemoTour {
     // Show only the balancers in the configuration. The roster, which lists those that have
     // registered at runtime, is passed as empty and up to date (true).
     ClusterView view =
-        fetchView().withBalancers(KnownBalancers.merge(BalancerRoster.EMPTY, true, config));
-    terminal.line(new ClusterTable(config, view, false).text(terminal, ""));
+        fetchView()
+            .withBalancers(
+                KnownBalancers.merge(BalancerRoster.EMPTY, /* isCurrent= */ true, config));
+    terminal.line(new ClusterTable(config, view, /* withHash= */ false).text(terminal, ""));
   }
 
   private HttpApi.Response put(String key, String value) {

@@ -258,6 +258,7 @@ public final class NodeCommand implements Callable<Integer> {
     Map<String, HostPort> addresses =
         Map.of("grpc", self.grpc().listen(), "http", self.http().listen());
     Preflight.requireTlsIfExposed(cluster, addresses);
+    // Wait until the addresses belong to this machine, whose network may still be starting.
     Preflight.awaitAddresses(addresses, Poller.SYSTEM, terminal::printErr);
     Preflight.requireFreePorts(
         addresses,
@@ -273,7 +274,13 @@ public final class NodeCommand implements Callable<Integer> {
     // The argument true lets FLOTILLA_LOG_OUTPUT copy the log to standard output.
     StopSignals signals =
         ServerStartup.begin(
-            terminal, cluster, self.directory(), overrides, self.name(), true, supervised);
+            terminal,
+            cluster,
+            self.directory(),
+            overrides,
+            self.name(),
+            /* mayLogToStdout= */ true,
+            supervised);
     // A manually started node announces itself in the inbox (a directory of request files) of a
     // running "flotilla up", and stops with that process.
     Optional<SupervisorInbox> supervisorInbox =
@@ -283,6 +290,7 @@ public final class NodeCommand implements Callable<Integer> {
     List<ClusterConfig.Group> groupsWithoutData =
         HostedGroups.withMissingData(
             CurrentLayout.lastKnown(cluster, List.of(self)).config(), self);
+    // The resources are the event loops, and the storage engines' memory and threads.
     try (NodeResources resources = NodeResources.create(cluster, List.of(self))) {
       NodeInstance instance = start(cluster, self, resources);
       supervisorInbox.ifPresent(inbox -> inbox.announce(self.name()));
@@ -296,6 +304,7 @@ public final class NodeCommand implements Callable<Integer> {
                   ProcessHandle.current().pid()));
       printJoinAdvice(self);
       printGroupsWithoutData(groupsWithoutData);
+      // False means that the cluster removed or rejected the node before any signal arrived.
       if (!signals.awaitOr(instance.stopRequested())) {
         instance.shutdown(STOP_TIMEOUT_MILLIS);
         return exitAfterRemoval(instance.stopRequested().join());
@@ -320,6 +329,7 @@ public final class NodeCommand implements Callable<Integer> {
 
   private NodeInstance start(
       ClusterConfig cluster, ClusterConfig.Node self, NodeResources resources) throws IOException {
+    // The terminator halts the process after a fatal error, such as a failed fsync.
     return new NodeInstance(cluster, self, resources, chaos, new ProcessTerminator(self.name()));
   }
 

@@ -128,12 +128,14 @@ public final class UpCommand implements Callable<Integer> {
     if (backup != null) {
       directory.prepareRestore(layout, backup);
     }
+    // Writes the configuration file: the stored one with the requested ports, or a new one.
     ClusterConfig requested = directory.prepare(layout, options.secure, overrides);
     String etcdProblem = etcdProblem(requested);
     LocalRedisPort redis = LocalRedisPort.choose(checkAddresses(requested, etcdProblem), overrides);
     ClusterConfig config = redis.config();
     CertificateDirectory.createLocal(config, () -> CertificateNames.all(config));
     Preflight.requireDiskSpace(directory.path());
+    // Starts logging, and installs the signal handlers.
     StopSignals signals =
         ServerStartup.begin(
             terminal,
@@ -141,7 +143,7 @@ public final class UpCommand implements Callable<Integer> {
             directory.path(),
             overrides,
             options.processes ? "supervisor" : "flotilla",
-            false,
+            /* mayLogToStdout= */ false,
             supervised);
     // Groups and nodes may have changed at runtime, so use the topology cached in the nodes'
     // directories.
@@ -324,7 +326,10 @@ public final class UpCommand implements Callable<Integer> {
             terminal::progress);
     if (readiness.isReady()) {
       finalizeUpgrade(config, directory, readiness);
+      // From here on, a node with an empty directory counts as having lost its data, not as new.
       directory.markBootstrapped();
+      // With TLS, enables access control and writes the root user's token file. Returns a warning
+      // on failure.
       RootToken.createIfMissing(config).ifPresent(terminal::printErr);
       supervisor.markReady();
       long millis = (System.nanoTime() - startNanos) / 1_000_000;
@@ -391,15 +396,16 @@ public final class UpCommand implements Callable<Integer> {
     if (isNew || new UpgradeReport(readiness.view()).level() >= Levels.NEWEST) {
       return;
     }
-    try (ClusterConnection cluster = new ClusterConnection(config, UPGRADE_TIMEOUT, false)) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(config, UPGRADE_TIMEOUT, /* stateHash= */ false)) {
       // Raising the level needs a leader of the metadata group and a response from every member of
       // each group, which readiness does not imply. Passing true ignores connected balancers of an
       // earlier release.
       Poller.SYSTEM.until(
-          () -> new UpgradeReport(cluster.fetchView()).obstacles(true).isEmpty(),
+          () -> new UpgradeReport(cluster.fetchView()).obstacles(/* force= */ true).isEmpty(),
           UPGRADE_TIMEOUT,
           100);
-      ClusterUpgrade.finalizeUpgrade(cluster, true, terminal::progress);
+      ClusterUpgrade.finalizeUpgrade(cluster, /* force= */ true, terminal::progress);
       directory.updateFormatVersion();
       // The readiness probe makes the balancer fetch the new feature level.
       String balancer = config.balancer().advertise().toString();

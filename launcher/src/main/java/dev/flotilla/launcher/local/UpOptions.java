@@ -238,6 +238,7 @@ public final class UpOptions {
    */
   DataDirectory.@Nullable RestoreSpec checkRestore(DataDirectory directory)
       throws IOException, InterruptedException {
+    // preview() returns the new cluster's configuration without writing it.
     return restore.check(
         directory,
         fresh ? directory.preview(layout(), secure, overrides()).tuning().limits() : null);

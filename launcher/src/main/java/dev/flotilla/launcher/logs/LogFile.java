@@ -82,7 +82,8 @@ final class LogFile implements Closeable {
       }
       try (LogFile older = new LogFile(name, rotated, filter)) {
         Deque<LogLine> earlier = new ArrayDeque<>();
-        isTruncated = older.readTail(earlier, maxLines - lines.size(), maxBytes, false);
+        isTruncated =
+            older.readTail(earlier, maxLines - lines.size(), maxBytes, /* follow= */ false);
         earlier.descendingIterator().forEachRemaining(lines::addFirst);
       }
     }

@@ -182,6 +182,6 @@ public final class RedisExport {
         databases++;
       }
     }
-    return new CopyTarget(server, MAX_VALUE_BYTES, databases, false);
+    return new CopyTarget(server, MAX_VALUE_BYTES, databases, /* isFlotilla= */ false);
   }
 }

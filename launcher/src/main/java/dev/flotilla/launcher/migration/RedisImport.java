@@ -98,8 +98,9 @@ public final class RedisImport {
       boolean json,
       Supplier<StopSignals> signals)
       throws InterruptedException {
-    // The host shows progress and relays signals. --prune deletes keys that the source lacks, and
-    // --once copies without following later changes.
+    // The migration's "host" is its link to the operator, which shows progress and relays Ctrl-C.
+    // --prune deletes keys that the source lacks, and --once copies without following later
+    // changes.
     TerminalMigrationHost host = new TerminalMigrationHost(terminal, json, signals);
     try (RedisEndpoint seed = redisOptions.endpoint(Objects.requireNonNull(url));
         RedisEndpoint port = destination.endpoint("--to");
@@ -123,6 +124,7 @@ public final class RedisImport {
         }
         RedisScope scope =
             new RedisScope(seed.address().database(), options.prefix(), sourceShard.slots());
+        // Each shard (Redis master) gets a copier, and a feed that reports its changed keys.
         migration.add(
             new ShardCopy(
                     new RedisSource(source, scope), initialState, target.withNewConnection(), host)
@@ -160,7 +162,7 @@ public final class RedisImport {
     int maxValueBytes = Integer.parseInt(RedisReplies.text(RedisReplies.item(limit, 1)));
     port.raiseMaxBulkStringBytes(maxValueBytes);
     // The last argument says that the destination is Flotilla.
-    return new CopyTarget(port, maxValueBytes, CommandContext.DATABASES, true);
+    return new CopyTarget(port, maxValueBytes, CommandContext.DATABASES, /* isFlotilla= */ true);
   }
 
   private List<RedisShard> shards(RedisEndpoint seed, Map<String, String> info) {

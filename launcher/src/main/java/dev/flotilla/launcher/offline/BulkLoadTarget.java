@@ -19,8 +19,9 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * A copy destination that encodes keys in the cluster's storage format and adds them to an offline
- * bulk load. A collection is encoded as a root record plus parts (the pages of its B+tree).
+ * The destination of an import that encodes keys in the cluster's storage format, and adds them to
+ * the bulk load that builds a new cluster's initial state. A collection is encoded as a root record
+ * plus parts (the pages of its B+tree).
  */
 final class BulkLoadTarget implements KeyTarget {
   private final KvBulkLoad load;

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.stream.Collectors;
 
 /**
- * A copy destination for dry runs. Reports the keys that already exist in a running cluster, counts
- * the other keys, and writes nothing.
+ * Receives the keys that a dry run of {@code flotilla undelete} would copy from a backup. Reports
+ * the keys that already exist in the running cluster, counts the other keys, and writes nothing.
  */
 public final class DryRunTarget implements KeyTarget {
   private static final int KEYS_PER_READ = 500;

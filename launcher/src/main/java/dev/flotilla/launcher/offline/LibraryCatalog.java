@@ -33,10 +33,11 @@ final class LibraryCatalog {
   void add(ByteString code, CopyReport report) {
     try {
       // The second argument is whether an existing library with the same name is kept.
-      if (libraries.load(code, true)) {
+      if (libraries.load(code, /* keepsExisting= */ true)) {
         report.countLibrary();
       } else if (!libraries.sources().contains(code)) {
-        libraries.load(code, false);
+        libraries.load(code, /* keepsExisting= */ false);
+        // omit() reports something that was not imported, and the reason.
         report.omit(
             "an earlier version of " + StoredLibraries.describe(code),
             "a later file has other code");
@@ -73,6 +74,7 @@ final class LibraryCatalog {
     if (root != null) {
       KvBulkLoad.NewKey key = load.begin(StoredLibraries.KEY);
       parts.forEach(key::addPart);
+      // Adds the root record, without an expiry time (0).
       key.finish(root.getType(), root.getValue(), 0);
     }
   }

@@ -36,7 +36,7 @@ final class RdbFileSequence implements KeySource, Closeable {
 
   static InputFile open(Path file) throws IOException {
     // Standard input is not used, and the file need not be readable twice.
-    return InputFile.open(file, InputStream::nullInputStream, false);
+    return InputFile.open(file, InputStream::nullInputStream, /* readTwice= */ false);
   }
 
   Path currentFile() {

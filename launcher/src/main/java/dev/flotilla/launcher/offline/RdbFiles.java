@@ -44,6 +44,7 @@ public record RdbFiles(List<Path> paths) {
       return hasRdbContent(path) ? List.of(path) : List.of();
     }
     if (!Files.isDirectory(path)) {
+      // An s3:// URL contains "/s3:/" once it has been made an absolute path.
       if (hasRdbName(path) && !path.toString().contains("/s3:/")) {
         throw CommandFailure.failed("There is no regular file " + path + ".", "");
       }

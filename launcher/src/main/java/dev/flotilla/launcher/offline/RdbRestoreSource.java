@@ -105,6 +105,7 @@ public final class RdbRestoreSource implements RestoreSource {
     return report;
   }
 
+  /** Reads all files and counts their keys, without storing anything. */
   @Override
   public void verify() throws IOException {
     copy(new CountingTarget(report), savedMillis);
@@ -127,6 +128,7 @@ public final class RdbRestoreSource implements RestoreSource {
     // random id of the new cluster's history.
     RandomGenerator random = new SplittableRandom(options.generation());
     KvSettings limits = KvSettings.of(initialState.settings());
+    // Build every group's state from the keys that the callback adds to the bulk load.
     RestoredCluster built =
         Rebuild.ofKeys(
             load -> {

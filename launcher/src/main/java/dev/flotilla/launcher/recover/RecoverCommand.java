@@ -134,6 +134,8 @@ public final class RecoverCommand implements Callable<Integer> {
   private Duration timeout = Duration.ofSeconds(10);
 
   @Mixin private ClusterOption cluster = new ClusterOption();
+
+  /** The S3 and encryption options for the archive's storage location (its target). */
   @Mixin private TargetOptions targetOptions = new TargetOptions();
 
   private final Terminal terminal;
@@ -153,7 +155,8 @@ public final class RecoverCommand implements Callable<Integer> {
     checkOptions();
     // FileLayout derives the initial groups and their members from this configuration.
     ClusterConfig config = cluster.config();
-    try (ClusterConnection connection = new ClusterConnection(config, timeout, false);
+    try (ClusterConnection connection =
+            new ClusterConnection(config, timeout, /* stateHash= */ false);
         GrpcRecoveryPorts remoteCalls =
             new GrpcRecoveryPorts(
                 FileLayout.of(config),
@@ -202,6 +205,7 @@ public final class RecoverCommand implements Callable<Integer> {
   }
 
   private ArchivedLog newestArchivedLog(Archive backups) throws IOException {
+    // Select everything up to the last archived log entry. Notices are warnings for the operator.
     RestorePoint end = backups.choose(new RestoreGoal.End(), generation);
     end.notices().forEach(terminal::printErr);
     return new ArchivedLog(backups, end, generation != null);

@@ -152,6 +152,7 @@ public final class RestartCommand implements Callable<Integer> {
                         : ""))
             .toList();
     if (dryRun) {
+      // Fails if one restart would stop several voters of a group.
       restart.requireMajorities(nodes, restarter);
       plan.forEach(terminal::line);
     } else {

@@ -41,7 +41,7 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
    */
   RestartConnection(ClusterConfig config, String certificate) {
     // False omits the replicas' state hashes from their status.
-    nodes = new ClusterConnection(config, STATUS_TIMEOUT, false, certificate);
+    nodes = new ClusterConnection(config, STATUS_TIMEOUT, /* stateHash= */ false, certificate);
     ClusterView view = nodes.fetchView();
     if (view.nodes().stream().noneMatch(ClusterView.Node::answers)) {
       nodes.close();
@@ -65,7 +65,9 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
         // Add the cluster file's balancers to those registered in the metadata group. The argument
         // true accepts that group's record of which ones are up, instead of probing them.
         return KnownBalancers.merge(
-            KnownBalancers.read(meta.store(), STATUS_TIMEOUT), true, nodes.config());
+            KnownBalancers.read(meta.store(), STATUS_TIMEOUT),
+            /* isCurrent= */ true,
+            nodes.config());
       }
 
       @Override

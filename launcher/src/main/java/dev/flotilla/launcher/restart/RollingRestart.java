@@ -154,6 +154,8 @@ final class RollingRestart {
       throws InterruptedException {
     // Wait until the nodes that stop together with this one can also stop safely.
     steps.awaitColocated(node, colocatedNodes(cluster.view(), node, restarter));
+    // Wait until the node may stop, acquire the permit, and transfer the node's leaderships. The
+    // result is the permit's stored record.
     Restart restart = steps.begin(node, PERMIT_TTL);
     long startNanos = poller.nanoTime();
     PermitRenewal renewal = new PermitRenewal(restart);

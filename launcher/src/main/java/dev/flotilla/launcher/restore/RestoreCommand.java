@@ -249,7 +249,8 @@ public final class RestoreCommand implements Callable<Integer> {
         return;
       }
       Map<Integer, GrpcSeedNode> nodes = new TreeMap<>();
-      try (ClusterConnection connection = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
+      try (ClusterConnection connection =
+          new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false)) {
         for (ClusterConfig.Node node : config.nodes()) {
           nodes.put(
               node.id(), new GrpcSeedNode(node.name(), node.grpcAddress(), connection.network()));
@@ -286,8 +287,9 @@ public final class RestoreCommand implements Callable<Integer> {
       RestoreTarget nodes)
       throws IOException, InterruptedException {
     terminal.setInterruptNotice(RETRY_ADVICE);
-    // Use the highest feature level (cluster-wide format version) that all nodes support, because
-    // nodes of an earlier release could not read metadata of a higher level.
+    // Wait until every node responds. Then use the highest feature level (cluster-wide format
+    // version) that all nodes support, because nodes of an earlier release could not read metadata
+    // of a higher level.
     int featureLevel = new UpgradeReport(checks.awaitNodes("restore", _ -> false)).commonLevel();
     Optional<List<Seed>> interrupted = nodes.findPendingSeeds();
     jsonOutput.put("resumed", interrupted.isPresent());
@@ -325,6 +327,7 @@ public final class RestoreCommand implements Callable<Integer> {
     if (pendingFile != null) {
       Files.deleteIfExists(pendingFile);
     }
+    // Make the nodes discard their seeds.
     nodes.finish(seeds);
   }
 
@@ -354,8 +357,10 @@ public final class RestoreCommand implements Callable<Integer> {
                 // That clock may have been ahead of wallClockMillis().
                 source.clusterClockMillis(),
                 restoreOptions.minRevision(),
+                // Whether keys keep their remaining TTL instead of their absolute expiry time.
                 restoreOptions.shiftTtl(),
-                // The random id of the restored cluster's new timeline.
+                // A random id, which distinguishes the restored cluster's history from the
+                // original's.
                 new SecureRandom().nextLong(1, Long.MAX_VALUE)),
             workspace,
             progress);

@@ -58,7 +58,8 @@ import picocli.CommandLine.Parameters;
  * Implements {@code flotilla undelete}, a selective point-in-time restore. The command replays a
  * generation (one history of the cluster) from a target (a backup storage location) in a temporary
  * directory, and copies the selected keys into the running cluster or into a file. By default it
- * reads the newest cut, a consistent point across all groups' logs.
+ * reads the newest cut, a consistent point across all groups' logs. The archive is the target's
+ * content: backups, and copies of the groups' logs.
  */
 @Command(
     name = "undelete",
@@ -180,6 +181,7 @@ public final class UndeleteCommand implements Callable<Integer> {
       throw CommandFailure.failed(
           BackupFailures.toSentence(String.valueOf(e.getMessage())), e.advice(), e);
     } catch (IOException | StateStorageException e) {
+      // If the disk is full, the message says how much space the temporary directory needs.
       throw BackupFailures.ofRebuild(e, "twice the data");
     }
   }
@@ -194,7 +196,7 @@ public final class UndeleteCommand implements Callable<Integer> {
       }
       return replayAndCopy(
           goal,
-          false,
+          /* keepStoredForm= */ false,
           (sources, scratch) ->
               write(sources, options.bulkConnection(client), featureLevel, scratch));
     }

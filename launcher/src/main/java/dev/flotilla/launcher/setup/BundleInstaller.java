@@ -35,6 +35,7 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
     if (!behindNat) {
       checks.requireOwnAddress();
     }
+    // Fails if this machine already stores the data of another node or cluster.
     checks.requireNoOtherData();
     if (!newAuthority) {
       checks.requireSameAuthority();

@@ -75,7 +75,8 @@ record ClusterSteps(
     // The users are stored in the metadata group ("meta"), whose members FileLayout takes from the
     // cluster file. The connection can also fetch a checksum of each replica's data, which the
     // argument false turns off.
-    try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false);
+    try (ClusterConnection cluster =
+            new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false);
         MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
         ClusterAccess access = new ClusterAccess(meta.store())) {
@@ -94,7 +95,8 @@ record ClusterSteps(
    * run would bootstrap an empty cluster and replace the tokens.
    */
   private void requireData(ClusterConfig config, Duration timeout) throws InterruptedException {
-    try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false)) {
       if (!poller.until(
           () -> BootstrapChecks.isInitialised(config, cluster.fetchView()), timeout, POLL_MILLIS)) {
         throw BootstrapChecks.preconditionFailed(
@@ -164,7 +166,8 @@ record ClusterSteps(
           "First add the replacement, and install its bundle: flotilla setup add ADDRESS");
     }
     // A replacement that was installed a moment ago may not have registered yet.
-    try (ClusterConnection cluster = new ClusterConnection(config, RESPONSE_TIMEOUT, false)) {
+    try (ClusterConnection cluster =
+        new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false)) {
       poller.until(() -> registeredNodes(cluster).containsAll(others), JOIN_TIMEOUT, POLL_MILLIS);
     }
     // Remove the balancer first: that is rejected if it is still running, and nothing must have

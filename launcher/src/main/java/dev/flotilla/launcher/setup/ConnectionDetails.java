@@ -27,6 +27,10 @@ record ConnectionDetails(
     String user,
     @Nullable String token,
     String ca) {
+  /**
+   * Collects the addresses of all balancers, and the master names from the first balancer's
+   * settings.
+   */
   static ConnectionDetails of(ClusterConfig config, Path tls, @Nullable String token) {
     return new ConnectionDetails(
         addresses(config, "redis-sentinel", ""),

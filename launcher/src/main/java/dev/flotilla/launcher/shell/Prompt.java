@@ -105,6 +105,7 @@ final class Prompt {
         break;
       }
     }
+    // Reports an error if a transaction was left uncommitted.
     var _ = session.finish();
   }
 

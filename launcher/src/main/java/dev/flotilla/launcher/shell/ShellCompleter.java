@@ -98,8 +98,8 @@ final class ShellCompleter implements Completer {
         new Terminal(
             new PrintStream(listed, true, StandardCharsets.UTF_8),
             new PrintStream(OutputStream.nullOutputStream(), false, StandardCharsets.UTF_8),
-            false,
-            false),
+            /* interactive= */ false,
+            /* colour= */ false),
         List.of("scan", "-o=json", "--timeout=3s", "--limit=" + MAX_KEYS, "--", prefix));
     List<String> lines = listed.toString(StandardCharsets.UTF_8).lines().toList();
     Stream<String> keys =

@@ -138,6 +138,7 @@ public final class ClusterTable {
     lines.add(BalancerTable.summary(view.balancers()));
     lines.addAll(lockLines(GroupLocks.listFrom(view)));
     lines.addAll(QuotaTable.summary(view.quotas()));
+    // A hot slot receives a large share of its group's requests.
     HotSlot.listFrom(view).forEach(hot -> lines.add(terminal.yellow(hot.text())));
     lines.add(formatFindings(terminal, diagnosis, clusterArguments));
     return String.join(System.lineSeparator(), lines);

@@ -73,6 +73,7 @@ public final class StateComparison {
   private void add(ClusterConfig config, ClusterView view) {
     for (ClusterView.Group group : view.groups()) {
       for (ClusterView.Member member : group.members()) {
+        // An active replica is a reachable leader, follower, candidate or learner.
         boolean isActive = member.state().isActive();
         add(
             group.name(),

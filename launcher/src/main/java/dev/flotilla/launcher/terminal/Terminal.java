@@ -46,7 +46,11 @@ public final class Terminal {
    * output mode.
    */
   public Terminal stderrOnly() {
-    return new Terminal(new PrintStream(OutputStream.nullOutputStream()), err, false, false);
+    return new Terminal(
+        new PrintStream(OutputStream.nullOutputStream()),
+        err,
+        /* interactive= */ false,
+        /* colour= */ false);
   }
 
   public synchronized void line(String text) {

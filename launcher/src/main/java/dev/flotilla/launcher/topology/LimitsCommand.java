@@ -86,7 +86,7 @@ public final class LimitsCommand implements Callable<Integer> {
     LimitsReport result =
         new LimitsReport(
             accepted.summary(),
-            false,
+            /* dryRun= */ false,
             accepted.changed(),
             current.valueBytes(),
             current.wantedValueBytes(),

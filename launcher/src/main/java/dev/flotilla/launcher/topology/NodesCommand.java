@@ -91,6 +91,7 @@ public final class NodesCommand implements Callable<Integer> {
           node.answers() ? Amounts.bytes(node.diskFreeBytes()) : "",
           String.join(" ", node.groups()));
     }
+    // The suffix describes the topology change in progress, if any.
     options.print(
         terminal, overview, table.text(terminal) + reasons + GroupTable.progressSuffix(overview));
     return ExitCode.DONE;
@@ -148,7 +149,7 @@ public final class NodesCommand implements Callable<Integer> {
   private static boolean isTransferringLeaderships(PlacementReport placement, String name) {
     return placement.steps().stream()
         // The steps are the cluster's planned placement changes; those of the rule "evacuate" move
-        // leaderships off a node.
+        // leaderships off a node. waitsFor() is the reason why a step is blocked, if it is.
         .filter(step -> step.rule().equals("evacuate") && name.equals(step.from()))
         .anyMatch(step -> step.waitsFor().isEmpty());
   }

@@ -63,17 +63,24 @@ public final class PlacementCommand implements Callable<Integer> {
     // While placement is paused, --dry-run simulates resuming it.
     PlacementReport current = api.placement();
     return show(
-        options, flags.dryRun && current.paused() ? api.pausePlacement(false, true) : current);
+        options,
+        flags.dryRun && current.paused()
+            ? api.pausePlacement(/* paused= */ false, /* dryRun= */ true)
+            : current);
   }
 
   @Command(name = "pause", description = "Starts no more steps, except for flotilla nodes remove.")
   int pause(@Mixin ClientOptions options, @Mixin DryRun own) {
-    return show(options, new TopologyApi(options.client()).pausePlacement(true, isDryRun(own)));
+    return show(
+        options,
+        new TopologyApi(options.client()).pausePlacement(/* paused= */ true, isDryRun(own)));
   }
 
   @Command(name = "resume", description = "Resumes automatic placement.")
   int resume(@Mixin ClientOptions options, @Mixin DryRun own) {
-    return show(options, new TopologyApi(options.client()).pausePlacement(false, isDryRun(own)));
+    return show(
+        options,
+        new TopologyApi(options.client()).pausePlacement(/* paused= */ false, isDryRun(own)));
   }
 
   @Command(name = "set", description = "Changes placement settings; flotilla placement lists them.")
@@ -102,7 +109,9 @@ public final class PlacementCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Mixin DryRun own,
       @Parameters(paramLabel = "GROUP", description = "The group, as in g1.") String group) {
-    return show(options, new TopologyApi(options.client()).pinGroup(group, true, isDryRun(own)));
+    return show(
+        options,
+        new TopologyApi(options.client()).pinGroup(group, /* pinned= */ true, isDryRun(own)));
   }
 
   @Command(name = "unpin", description = "Lets the planner move a group's replicas again.")
@@ -110,7 +119,9 @@ public final class PlacementCommand implements Callable<Integer> {
       @Mixin ClientOptions options,
       @Mixin DryRun own,
       @Parameters(paramLabel = "GROUP", description = "The group, as in g1.") String group) {
-    return show(options, new TopologyApi(options.client()).pinGroup(group, false, isDryRun(own)));
+    return show(
+        options,
+        new TopologyApi(options.client()).pinGroup(group, /* pinned= */ false, isDryRun(own)));
   }
 
   /**

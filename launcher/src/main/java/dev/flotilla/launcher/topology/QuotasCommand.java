@@ -111,13 +111,17 @@ public final class QuotasCommand implements Callable<Integer> {
     TopologyApi api = new TopologyApi(http);
     if (evict && !yes) {
       // This call of setQuota is a dry run.
-      long used = usedBytes(http, api.setQuota(prefix, bytes, true, onlyVolatile, true), prefix);
+      long used =
+          usedBytes(
+              http,
+              api.setQuota(prefix, bytes, /* evict= */ true, onlyVolatile, /* dryRun= */ true),
+              prefix);
       if (used > bytes) {
         // The estimate assumes that eviction reduces the usage to 90% of the limit.
         confirm(options, prefix, used, used - (bytes - bytes / 10), onlyVolatile);
       }
     }
-    QuotaReport report = api.setQuota(prefix, bytes, evict, onlyVolatile, false);
+    QuotaReport report = api.setQuota(prefix, bytes, evict, onlyVolatile, /* dryRun= */ false);
     options.print(terminal, report, OneLine.printable(report.summary()));
     if (prefix.endsWith("*")) {
       terminal.printErr("warning: a prefix is no pattern, so its * stands for itself.");

@@ -23,7 +23,9 @@ public final class AccessControl {
   private static final String BASIC = "Basic ";
   private static final int HASH_QUEUE_CAPACITY = 64;
 
+  /** The store of users and roles, backed by the cluster or by a file. */
   private final AccessSource source;
+
   private final @Nullable JwtVerifier jwt;
   private final SecureRandom random = new SecureRandom();
   private final SessionTokens sessions = new SessionTokens(System::currentTimeMillis);

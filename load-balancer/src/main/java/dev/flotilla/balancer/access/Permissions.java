@@ -26,7 +26,7 @@ public final class Permissions {
   private final boolean mayMassDelete;
 
   Permissions(Privilege level, KeySet readable, KeySet writable, int operationsPerSecond) {
-    this(level, readable, writable, operationsPerSecond, true);
+    this(level, readable, writable, operationsPerSecond, /* mayMassDelete= */ true);
   }
 
   private Permissions(
@@ -43,7 +43,8 @@ public final class Permissions {
   }
 
   Permissions withoutMassDeletion() {
-    return new Permissions(level, readable, writable, operationsPerSecond, false);
+    return new Permissions(
+        level, readable, writable, operationsPerSecond, /* mayMassDelete= */ false);
   }
 
   public Privilege level() {
@@ -81,7 +82,10 @@ public final class Permissions {
     return writable.containsAll(keys);
   }
 
-  /** Returns whether the caller may delete writable keys by database, prefix or range. */
+  /**
+   * Returns whether the caller may delete writable keys in bulk: by prefix, by range, or with
+   * Redis's FLUSHDB.
+   */
   public boolean mayMassDelete() {
     return mayMassDelete;
   }

@@ -36,7 +36,7 @@ final class SessionTokens {
 
   /**
    * Returns the token's user, or empty if the token is invalid or expired, or the password has
-   * changed.
+   * changed. The principal lists no roles, so the user's stored roles apply.
    */
   Optional<Principal> identify(AccessRules rules, String token) {
     String[] parts = token.substring(PREFIX.length()).split("\\.", -1);

@@ -47,7 +47,13 @@ public record AdmissionLimits(
       int maxOperations,
       long maxMemoryBytes,
       Duration maxTimeout) {
-    this(maxKeyBytes, maxValueBytes, false, maxOperations, maxMemoryBytes, maxTimeout);
+    this(
+        maxKeyBytes,
+        maxValueBytes,
+        /* usesClusterValueLimit= */ false,
+        maxOperations,
+        maxMemoryBytes,
+        maxTimeout);
   }
 
   /**

@@ -70,7 +70,7 @@ public final class AuditTrail implements AutoCloseable {
    * @param required whether an action is rejected if it cannot be logged
    */
   public record Options(Operations operations, boolean required) {
-    public static final Options DEFAULT = new Options(Operations.NONE, false);
+    public static final Options DEFAULT = new Options(Operations.NONE, /* required= */ false);
   }
 
   /** The destination of audit lines. */

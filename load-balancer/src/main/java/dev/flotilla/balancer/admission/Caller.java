@@ -74,8 +74,8 @@ public final class Caller {
 
   /**
    * Returns the caller's permissions under the given rules. While authentication is disabled, only
-   * callers with a non-admin TLS certificate are restricted. Their principals have no credential
-   * (token or password hash).
+   * callers with a non-admin TLS certificate are restricted, to accessing keys and reading the
+   * cluster's status. Their principals have no credential (token or password hash).
    */
   public Permissions permissions(AccessRules rules) {
     if (rules.isAuthDisabled()) {

@@ -384,13 +384,16 @@ public final class Permit implements AutoCloseable {
   // ---- permissions ----
 
   private KvAnswer.@Nullable Failed authorize(KvRequest request) {
+    // Validate the sizes of the key and the value first.
     KvAnswer.Failed refused = admission.check(request);
     return refused != null ? refused : checkPermissions(request);
   }
 
   private KvAnswer.@Nullable Failed checkPermissions(KvRequest request) {
     boolean audited = audit().logsOperations(request.isWrite());
-    return needsNoCheck(audited) ? null : checkAccess(RequiredAccess.of(request), audited, true);
+    return needsNoCheck(audited)
+        ? null
+        : checkAccess(RequiredAccess.of(request), audited, /* rateLimited= */ true);
   }
 
   /** Authorises a keyspace request. Returns the refusal, or null if allowed. */
@@ -401,10 +404,12 @@ public final class Permit implements AutoCloseable {
         request instanceof MvccRequest.Execute write
             ? write.command().hasCompact()
                 || write.command().hasRaiseRevision()
-                || audit().logsOperations(true)
-            : audit().logsOperations(false);
+                || audit().logsOperations(/* writes= */ true)
+            : audit().logsOperations(/* writes= */ false);
     KvAnswer.Failed refused =
-        needsNoCheck(audited) ? null : checkAccess(RequiredAccess.of(request), audited, true);
+        needsNoCheck(audited)
+            ? null
+            : checkAccess(RequiredAccess.of(request), audited, /* rateLimited= */ true);
     if (refused == null
         && request instanceof MvccRequest.Execute write
         && RequiredAccess.hasRangeDelete(write.command().getTxn())) {
@@ -439,17 +444,23 @@ public final class Permit implements AutoCloseable {
    * because etcd's clients never retry a refused watch.
    */
   public KvAnswer.@Nullable Failed authorizeWatch(KeyInterval keys) {
-    return checkAccess(RequiredAccess.watch(keys), audit().logsOperations(false), false);
+    return checkAccess(
+        RequiredAccess.watch(keys),
+        audit().logsOperations(/* writes= */ false),
+        /* rateLimited= */ false);
   }
 
   /**
    * Authorises a delete of all keys in a range. Returns the refusal, or null if allowed.
    *
-   * @param revealsKeys whether the response reveals remaining keys, which requires read permission
+   * @param revealsKeys whether the response reveals keys of the range that are not deleted yet,
+   *     which requires read permission
    */
   public KvAnswer.@Nullable Failed authorizeDelete(KeyInterval keys, boolean revealsKeys) {
     return checkAccess(
-        RequiredAccess.delete(keys, revealsKeys), audit().logsOperations(true), true);
+        RequiredAccess.delete(keys, revealsKeys),
+        audit().logsOperations(/* writes= */ true),
+        /* rateLimited= */ true);
   }
 
   /**
@@ -466,7 +477,10 @@ public final class Permit implements AutoCloseable {
    * Authorises a size report on the keys in these ranges. Returns the refusal, or null if allowed.
    */
   public KvAnswer.@Nullable Failed authorizeSizes(List<KeyInterval> ranges) {
-    return checkAccess(RequiredAccess.sizes(ranges), audit().logsOperations(false), true);
+    return checkAccess(
+        RequiredAccess.sizes(ranges),
+        audit().logsOperations(/* writes= */ false),
+        /* rateLimited= */ true);
   }
 
   /**
@@ -474,7 +488,7 @@ public final class Permit implements AutoCloseable {
    * allowed.
    */
   public KvAnswer.@Nullable Failed authorizeSnapshot() {
-    return checkAccess(RequiredAccess.snapshot(), true, true);
+    return checkAccess(RequiredAccess.snapshot(), /* audited= */ true, /* rateLimited= */ true);
   }
 
   /**

@@ -41,6 +41,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
         return false;
       }
     }
+    // Mass deletion (by database, prefix or range) is a separate permission.
     return granted.includes(privilege) && (granted.mayMassDelete() || deletedRanges().isEmpty());
   }
 
@@ -110,7 +111,9 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
   /** Returns the access that a report on the storage used by the given ranges requires. */
   static RequiredAccess sizes(List<KeyInterval> ranges) {
     List<KeyRangeAccess> uses =
-        ranges.stream().map(keys -> new KeyRangeAccess(keys, true, false)).toList();
+        ranges.stream()
+            .map(keys -> new KeyRangeAccess(keys, /* reads= */ true, /* writes= */ false))
+            .toList();
     return new RequiredAccess("sizes", Privilege.USER, uses);
   }
 
@@ -121,7 +124,9 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
 
   static RequiredAccess delete(KeyInterval keys, boolean reads) {
     return new RequiredAccess(
-        "delete_prefix", Privilege.USER, List.of(new KeyRangeAccess(keys, reads, true)));
+        "delete_prefix",
+        Privilege.USER,
+        List.of(new KeyRangeAccess(keys, reads, /* writes= */ true)));
   }
 
   /**
@@ -142,7 +147,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
   }
 
   private static List<KeyRangeAccess> read(KeyInterval keys) {
-    return List.of(new KeyRangeAccess(keys, true, false));
+    return List.of(new KeyRangeAccess(keys, /* reads= */ true, /* writes= */ false));
   }
 
   /**
@@ -187,6 +192,7 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
 
   private static Privilege privilege(Query query) {
     return switch (query.getOpCase()) {
+      // STATE returns the store's statistics, such as its key count and size.
       case RANGE, TXN, LEASE, LEASES, STATE -> Privilege.USER;
       // EVENTS reads the change history of all keys, on behalf of all watches. Each watch is
       // checked for its own keys.
@@ -199,7 +205,10 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
   static void addKeyUses(TxnRequest txn, List<KeyRangeAccess> uses) {
     for (Compare compare : txn.getCompareList()) {
       uses.add(
-          new KeyRangeAccess(KeyInterval.of(compare.getKey(), compare.getRangeEnd()), true, false));
+          new KeyRangeAccess(
+              KeyInterval.of(compare.getKey(), compare.getRangeEnd()),
+              /* reads= */ true,
+              /* writes= */ false));
     }
     for (List<RequestOp> branch : List.of(txn.getSuccessList(), txn.getFailureList())) {
       for (RequestOp operation : branch) {
@@ -215,16 +224,21 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
   }
 
   private static KeyRangeAccess use(RangeRequest range) {
-    return new KeyRangeAccess(KeyInterval.of(range.getKey(), range.getRangeEnd()), true, false);
+    return new KeyRangeAccess(
+        KeyInterval.of(range.getKey(), range.getRangeEnd()),
+        /* reads= */ true,
+        /* writes= */ false);
   }
 
   private static KeyRangeAccess use(PutRequest put) {
     boolean reads = put.getPrevKv() || put.getIgnoreValue() || put.getIgnoreLease();
-    return new KeyRangeAccess(KeyInterval.ofKey(put.getKey()), reads, true);
+    return new KeyRangeAccess(KeyInterval.ofKey(put.getKey()), reads, /* writes= */ true);
   }
 
   private static KeyRangeAccess use(DeleteRangeRequest delete) {
     return new KeyRangeAccess(
-        KeyInterval.of(delete.getKey(), delete.getRangeEnd()), delete.getPrevKv(), true);
+        KeyInterval.of(delete.getKey(), delete.getRangeEnd()),
+        delete.getPrevKv(),
+        /* writes= */ true);
   }
 }

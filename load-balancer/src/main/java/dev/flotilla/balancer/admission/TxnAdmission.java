@@ -18,6 +18,7 @@ record TxnAdmission(AdmissionControl admission, Caller caller, KvRequest.Txn txn
 
   /** Returns the rejection, or null if the transaction may be sent. */
   @Nullable KvAnswer authorize() {
+    // Validate the operations, including the sizes of their keys and values.
     KvAnswer.OpFailed invalid = admission.checkOperations(txn);
     if (invalid != null) {
       return invalid;

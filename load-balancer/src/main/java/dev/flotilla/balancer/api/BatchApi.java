@@ -53,6 +53,7 @@ final class BatchApi {
   private WebResponse batch(WebRequest request) {
     OperationParser.BATCH.checkHeaders(request);
     List<KvRequest> operations = OperationParser.batch(request.body());
+    // Reject the whole batch if a key or value has an invalid size.
     operations.forEach(calls::check);
     CallOptions options = CallHeaders.parse(request);
     return new WebResponse(200)

@@ -35,6 +35,10 @@ final class FormApi {
   private static final String FOUND = "{\"response\":\"1|";
   private static final String END = "\",\"error_code\":\"SUCCESS\"}";
 
+  /**
+   * Executes key-value operations, and converts their results to HTTP headers and errors
+   * ("problems").
+   */
   private final KvCalls calls;
 
   FormApi(KvCalls calls) {
@@ -129,7 +133,7 @@ final class FormApi {
       return KvRequest.Read.ofValue(key, KvRequest.SMALL_RESPONSE_BYTES, Consistency.LINEARIZABLE);
     }
     if (delete) {
-      return Writes.delete(key, Conditions.NONE, false);
+      return Writes.delete(key, Conditions.NONE, /* returnValue= */ false);
     }
     if (secondBar == request.length) {
       throw HttpProblem.badRequest("SET needs a value: SET|key|value");
@@ -177,7 +181,7 @@ final class FormApi {
       if (before != null) {
         throw HttpProblem.badRequest("the field " + name + " is given twice");
       }
-      return PercentCoding.decode(body, from, to, true);
+      return PercentCoding.decode(body, from, to, /* plusIsSpace= */ true);
     }
   }
 }

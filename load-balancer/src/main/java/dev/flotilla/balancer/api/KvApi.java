@@ -50,14 +50,14 @@ final class KvApi {
         Route.data("PUT", PATH, calls.admission().limits().maxValueBytes(), this::put),
         Route.data("POST", PATH, 0, this::update),
         Route.data("DELETE", PATH, 0, this::delete),
-        Route.data("GET", PATH, 0, (WebRequest request) -> read(request, false)),
-        Route.data("HEAD", PATH, 0, (WebRequest request) -> read(request, true)));
+        Route.data("GET", PATH, 0, (WebRequest request) -> read(request, /* head= */ false)),
+        Route.data("HEAD", PATH, 0, (WebRequest request) -> read(request, /* head= */ true)));
   }
 
   /** Returns the key from the path, percent-decoded to bytes. */
   private static byte[] key(WebRequest request) {
     byte[] raw = request.path().substring(PREFIX.length()).getBytes(StandardCharsets.ISO_8859_1);
-    return PercentCoding.decode(raw, 0, raw.length, false);
+    return PercentCoding.decode(raw, 0, raw.length, /* plusIsSpace= */ false);
   }
 
   private CompletableFuture<WebResponse> put(WebRequest request) {
@@ -68,7 +68,9 @@ final class KvApi {
     }
     long ttlMillis = ttlMillis(QueryString.parse(request.query(), Set.of("ttl")), "ttl");
     return writeIf(
-        request, true, condition -> Writes.put(key, request.body(), condition, ttlMillis));
+        request,
+        /* creates= */ true,
+        condition -> Writes.put(key, request.body(), condition, ttlMillis));
   }
 
   /** Handles a POST without a body, which either increments a counter or sets a new TTL. */
@@ -100,13 +102,18 @@ final class KvApi {
     long ttl = ttlMillis(query, "touch");
     byte[] key = key(request);
     return writeIf(
-        request, false, condition -> Writes.touch(key, condition, ttl, returnsValue(query)));
+        request,
+        /* creates= */ false,
+        condition -> Writes.touch(key, condition, ttl, returnsValue(query)));
   }
 
   private CompletableFuture<WebResponse> delete(WebRequest request) {
     byte[] key = key(request);
     QueryString query = QueryString.parse(request.query(), Set.of("include"));
-    return writeIf(request, false, condition -> Writes.delete(key, condition, returnsValue(query)));
+    return writeIf(
+        request,
+        /* creates= */ false,
+        condition -> Writes.delete(key, condition, returnsValue(query)));
   }
 
   /**

@@ -51,9 +51,11 @@ final class ListApi {
     int limit = query.text("limit").map(ListApi::limit).orElse(DEFAULT_LIMIT);
     boolean withValues = query.flag("values");
     KvRequest.Scan scan = new KvRequest.Scan(range(query), limit, withValues);
+    // Reject an invalid scan before reserving memory for it.
     calls.check(scan);
     CallOptions options = CallHeaders.parse(request);
     reserve(request.permit(), withValues ? KvRequest.Scan.MAX_PAGE_BYTES : keyBytes(limit));
+    // The permit checks the client's permissions, and then runs the scan.
     KvAnswer answer = KvCalls.await(request.permit().list(scanner, scan, options));
     return switch (answer) {
       case KvAnswer.Keys page -> WebResponse.json(200, body(page).toBuffer());

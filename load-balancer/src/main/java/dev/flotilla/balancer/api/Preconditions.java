@@ -51,7 +51,8 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
       return NONE;
     }
     return new Preconditions(
-        parseOrThrow(IF_MATCH, ifMatch, false), parseOrThrow(IF_NONE_MATCH, ifNoneMatch, true));
+        parseOrThrow(IF_MATCH, ifMatch, /* weak= */ false),
+        parseOrThrow(IF_NONE_MATCH, ifNoneMatch, /* weak= */ true));
   }
 
   /**
@@ -61,8 +62,8 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
   static Preconditions ofRead(WebRequest request) {
     String ifNoneMatch = request.header(IF_NONE_MATCH);
     return new Preconditions(
-        parseOrThrow(IF_MATCH, request.header(IF_MATCH), false),
-        ifNoneMatch == null ? null : parse(ifNoneMatch, true));
+        parseOrThrow(IF_MATCH, request.header(IF_MATCH), /* weak= */ false),
+        ifNoneMatch == null ? null : parse(ifNoneMatch, /* weak= */ true));
   }
 
   private static @Nullable Tags parseOrThrow(String header, @Nullable String text, boolean weak) {
@@ -80,7 +81,7 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
    */
   private static @Nullable Tags parse(String text, boolean weak) {
     if (text.equals("*")) {
-      return new Tags(true, Set.of());
+      return new Tags(/* any= */ true, Set.of());
     }
     Set<Long> revisions = new HashSet<>();
     Matcher tag = TAG.matcher(text);
@@ -94,7 +95,7 @@ record Preconditions(@Nullable Tags ifMatch, @Nullable Tags ifNoneMatch) {
       }
       at = tag.end();
     } while (at < text.length());
-    return new Tags(false, revisions);
+    return new Tags(/* any= */ false, revisions);
   }
 
   boolean failsIfMatch(long revision) {

@@ -35,7 +35,9 @@ import org.jspecify.annotations.Nullable;
  * control, checks permissions and reserves memory.
  */
 final class PrefixDeleteApi {
+  /** Gives access to the key-value store, and converts its failures to HTTP errors ("problems"). */
   private final KvCalls calls;
+
   private final RangeDelete deletes;
 
   PrefixDeleteApi(KvCalls calls) {
@@ -64,20 +66,20 @@ final class PrefixDeleteApi {
               + CallHeaders.CLIENT_ID);
     }
     // Validates the range without scanning it.
-    calls.check(new KvRequest.Scan(range, 1, false));
+    calls.check(new KvRequest.Scan(range, 1, /* withValues= */ false));
     // A returned cursor reveals part of a remaining key, so a limit also requires read permission.
     // Both calls authorize the deletion. Only beginDelete also writes it to the audit log, which
     // later pages must not repeat.
     KvAnswer.Failed refused =
         range.equals(prefix) || limit.isEmpty()
             ? request.permit().beginDelete(prefix, limit.isPresent())
-            : request.permit().authorizeDelete(prefix, true);
+            : request.permit().authorizeDelete(prefix, /* revealsKeys= */ true);
     // Tracks the request for the load statistics. SHARDED_RANGE says that the key is the start of a
     // range, and so belongs to no single slot.
     TrackedOperation operation =
         request
             .permit()
-            .beginOperation(CallerProtocol.HTTP, "delete_prefix", true)
+            .beginOperation(CallerProtocol.HTTP, "delete_prefix", /* writes= */ true)
             .withKeys(
                 OperationRecord.SHARDED_RANGE, List.of(prefix.start()), prefix.start().size());
     if (refused != null) {
@@ -156,6 +158,10 @@ final class PrefixDeleteApi {
               });
     }
 
+    /**
+     * Continues after a page, if the user still has write permission and the separate permission to
+     * delete by prefix ("mass delete").
+     */
     private void onStep(Progress progress) {
       if (progress.isDone() || limit.isPresent()) {
         completion.complete(progress);
@@ -165,7 +171,8 @@ final class PrefixDeleteApi {
         String reason = abandoned ? "the connection was closed" : "the permission was revoked";
         completion.complete(
             progress.failed(
-                KvAnswer.Failed.unanswered(0, 0, FailureCode.FORBIDDEN, false, reason)));
+                KvAnswer.Failed.unanswered(
+                    0, 0, FailureCode.FORBIDDEN, /* isWrite= */ false, reason)));
       } else {
         continueAfter(progress);
       }

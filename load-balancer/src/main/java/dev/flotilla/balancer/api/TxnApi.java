@@ -27,6 +27,7 @@ final class TxnApi {
   private static final String BEGIN = "{\"results\":[";
   private static final String END = "]}";
 
+  /** Converts the results of key-value operations to HTTP headers and errors ("problems"). */
   private final KvCalls calls;
 
   TxnApi(KvCalls calls) {

@@ -45,6 +45,8 @@ final class WatchApi {
   }
 
   Route route() {
+    // A data route is open to any authenticated user. The 0 is the maximum size of the request
+    // body.
     return Route.data("GET", "/v1/kv:watch", 0, this::watch);
   }
 

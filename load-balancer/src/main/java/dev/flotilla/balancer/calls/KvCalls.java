@@ -268,7 +268,12 @@ public final class KvCalls {
 
   private HttpProblem notApplied(int status, String code, KvAnswer answer, String detail) {
     return new HttpProblem(
-        status, code, OutcomeCode.NOT_APPLIED, false, responseMeta(answer), detail);
+        status,
+        code,
+        OutcomeCode.NOT_APPLIED,
+        /* retryable= */ false,
+        responseMeta(answer),
+        detail);
   }
 
   /**

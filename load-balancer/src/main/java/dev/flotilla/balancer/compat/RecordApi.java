@@ -51,6 +51,10 @@ public final class RecordApi {
 
   private static final long MAX_WAIT_SECONDS = 5;
 
+  /**
+   * Executes key-value operations, and converts their results to HTTP headers and errors
+   * ("problems").
+   */
   private final KvCalls calls;
 
   /** Serialises this balancer's appends, so that a rejected append can release its number. */

@@ -45,11 +45,11 @@ final class EtcdCallRecorder {
   /** The keys that a request refers to, and whether it writes. */
   private record KeyAccess(List<ByteString> keys, boolean writes) {
     static KeyAccess reading(ByteString key) {
-      return new KeyAccess(List.of(key), false);
+      return new KeyAccess(List.of(key), /* writes= */ false);
     }
 
     static KeyAccess writing(ByteString key) {
-      return new KeyAccess(List.of(key), true);
+      return new KeyAccess(List.of(key), /* writes= */ true);
     }
   }
 
@@ -126,8 +126,8 @@ final class EtcdCallRecorder {
       case ResignRequest resign -> KeyAccess.writing(resign.getLeader().getKey());
       case LeaderRequest leader -> KeyAccess.reading(leader.getName());
       case LeaseGrantRequest _, LeaseRevokeRequest _, CompactionRequest _ ->
-          new KeyAccess(List.of(), true);
-      default -> new KeyAccess(List.of(), false);
+          new KeyAccess(List.of(), /* writes= */ true);
+      default -> new KeyAccess(List.of(), /* writes= */ false);
     };
   }
 }

@@ -31,7 +31,10 @@ import java.util.concurrent.CompletableFuture;
 final class EtcdLocks {
   private static final String NOT_LEADER = "election: not leader";
 
-  /** The state that all waiting calls share. A lock's queue is the set of its contenders' keys. */
+  /**
+   * The state that all waiting calls share. A lock's queue is the set of its contenders' keys, and
+   * {@code calls} tracks the open gRPC calls so that a shutdown can end them.
+   */
   private final LockQueues queues;
 
   private final EtcdStore store;
@@ -153,6 +156,7 @@ final class EtcdLocks {
   }
 
   private CompletableFuture<LeaderResponse> leader(LeaderRequest request, EtcdCall call) {
+    // The leader is the lock's holder. Revision 0 reads the current state.
     return LockQueues.readHolder(store, call, request.getName(), 0)
         .thenApply(range -> {
           if (range.getKvsCount() == 0) {

@@ -24,6 +24,10 @@ import java.util.function.Supplier;
  */
 record EtcdMaintenance(EtcdStore store, EtcdCluster cluster, SpaceReclaimer space) {
 
+  /**
+   * Registers the service's methods. {@code store.state} reads the store's current revision, size
+   * and hash. A "local" method is answered without querying the store.
+   */
   void addTo(MethodTable methods) {
     methods.addUnary(MaintenanceGrpc.getStatusMethod(), (_, call) -> readStatus(call::options));
     methods.addUnary(

@@ -33,11 +33,17 @@ public final class EtcdServices implements AutoCloseable {
    */
   public static final String VERSION = "3.5.13";
 
-  /** How long closing waits for the keys of lock waiters to be deleted. */
+  /**
+   * How long closing waits for the keys of lock waiters to be deleted. As in etcd, a client that
+   * waits for a lock queues up by storing a key.
+   */
   private static final int CLOSE_SECONDS = 1;
 
   private final EtcdMaintenance maintenance;
+
+  /** The long-lived calls in progress, such as watch streams and waits for locks. */
   private final OpenCalls openCalls;
+
   private final HostCluster host;
   private final LockQueues lockQueues;
   private final SnapshotCalls snapshots;

@@ -108,11 +108,14 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
 
   /** Reads linearizably, without a minimum log index and expecting a small response. */
   CompletableFuture<MvccAnswer.Read> read(Query query, CallOptions options) {
-    return read(new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), options);
+    return read(
+        new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, /* large= */ false),
+        options);
   }
 
   CompletableFuture<MvccAnswer.Read> read(Query query, EtcdCall call) {
-    return read(new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false), call);
+    return read(
+        new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, /* large= */ false), call);
   }
 
   CompletableFuture<MvccAnswer.Read> read(MvccRequest.Read request, EtcdCall call) {
@@ -142,7 +145,8 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   }
 
   CompletableFuture<MvccAnswer.Read> staleState(CallOptions options) {
-    return read(new MvccRequest.Read(group, STATE, Consistency.STALE, 0, false), options);
+    return read(
+        new MvccRequest.Read(group, STATE, Consistency.STALE, 0, /* large= */ false), options);
   }
 
   ResponseHeader header(MvccAnswer.Executed answer) {

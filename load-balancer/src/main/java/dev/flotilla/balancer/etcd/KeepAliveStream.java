@@ -15,8 +15,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Serves one client's {@code LeaseKeepAlive} stream. Unlike in etcd, a lease is owned by the user
  * who created it. A call's permit holds the client's permissions, which include {@code USER} as
- * long as its login is valid. Responses are sent in request order. State is confined to the event
- * loop.
+ * long as its login is valid. Responses are sent in request order, on the inherited gRPC stream
+ * {@code client}. {@link OpenCalls} is the registry of long-lived calls such as this one. State is
+ * confined to the event loop.
  */
 final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     implements StreamObserver<LeaseKeepAliveRequest> {
@@ -75,7 +76,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
     while (!checkingOwner && !ended && !waiting.isEmpty()) {
       long lease = waiting.remove();
       if (store.leasePermissions(call).mayUseAll() || ownedLeases.contains(lease)) {
-        renew(lease, true);
+        renew(lease, /* permitted= */ true);
       } else {
         checkingOwner = true;
         loop.whenDone(
@@ -113,6 +114,7 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
             });
   }
 
+  /** Ends the stream if the client's login is no longer valid. Called once per second. */
   @Override
   void tick(long nowNanos) {
     if (!call.permit().permissions().includes(Privilege.USER)) {

@@ -67,11 +67,11 @@ public final class KeyspaceBrowser {
     // The listings report no etcd cluster id or client URL, so both are left empty.
     this.store = new EtcdStore(service, group, EtcdIdentity.of("", group, ""));
     // The call has no deadline, and fails instead of waiting while there is no leader.
-    this.call = new EtcdCall(permit, null, true);
+    this.call = new EtcdCall(permit, null, /* needsLeader= */ true);
   }
 
   public Page<KeyValue, ByteString> keys(KeyInterval range, int limit) {
-    return read(range, limit, false);
+    return read(range, limit, /* keysOnly= */ false);
   }
 
   /**
@@ -93,7 +93,7 @@ public final class KeyspaceBrowser {
     await(call.reserve(PAGE_BYTES).thenApply(_ -> true));
     // The read waits for no particular log index (0), and its response may be large (true).
     MvccRequest.Read read =
-        new MvccRequest.Read(store.group(), query, Consistency.LINEARIZABLE, 0, true);
+        new MvccRequest.Read(store.group(), query, Consistency.LINEARIZABLE, 0, /* large= */ true);
     RangePage page = await(store.read(read, call)).result().getRange();
     List<KeyValue> kvs = page.getResponse().getKvsList();
     if (page.getResponse().getMore() && !kvs.isEmpty()) {
@@ -104,7 +104,7 @@ public final class KeyspaceBrowser {
 
   /** Lists locks and elections. Each appears on the page that covers its holder's key. */
   public Page<LockEntry, ByteString> locks(KeyInterval range, int limit) {
-    Page<KeyValue, ByteString> searched = read(range, MAX_SCANNED_KEYS, true);
+    Page<KeyValue, ByteString> searched = read(range, MAX_SCANNED_KEYS, /* keysOnly= */ true);
     Map<ByteString, Optional<LockEntry>> byName = new HashMap<>();
     List<LockEntry> locks = new ArrayList<>();
     for (KeyValue kv : searched.items()) {
@@ -128,7 +128,7 @@ public final class KeyspaceBrowser {
     // Only the holder's key is kept. Read under a separate permit, whose closing releases the
     // memory reserved for the waiters' keys.
     try (Permit permit = call.permit().sequentialChild()) {
-      EtcdCall step = new EtcdCall(permit, null, true);
+      EtcdCall step = new EtcdCall(permit, null, /* needsLeader= */ true);
       List<KeyValue> contenders =
           await(RangeCall.read(store, step, LockKeys.candidates(name).build()))
               .getKvsList()

@@ -36,6 +36,7 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
           }
         }));
     loop.execute(() -> {
+      // Registers this stream among the open calls, which a shutdown ends.
       calls.add(this);
       readLeader(0);
     });
@@ -144,7 +145,10 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
     }
   }
 
-  /** Ends the call if the client has lost its read permission. Called once per second. */
+  /**
+   * Ends the call if the client has lost its read permission. The call's permit, from admission
+   * control, gives the client's current permissions. Called once per second.
+   */
   @Override
   void tick(long nowNanos) {
     if (!call.permit().permissions().mayRead(KeyInterval.ofPrefix(LockKeys.prefix(name)))) {

@@ -66,8 +66,8 @@ final class LeaseRenewals {
         execute(renew.build()),
         (answer, error) -> {
           if (error != null && isOverloaded(error) && ++attempts < MAX_ATTEMPTS) {
-            // Retries, because an error would end the clients' keep-alive streams and all clients
-            // would reconnect simultaneously.
+            // Retries after a short pause, because an error would end the clients' keep-alive
+            // streams and all clients would reconnect simultaneously.
             batch.reversed().forEach(waiting::addFirst);
             loop.retry(this::sendNext);
             return;

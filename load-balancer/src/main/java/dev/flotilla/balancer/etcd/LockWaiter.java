@@ -282,6 +282,8 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   private void removeKey() {
     if (!granted) {
+      // leave() returns the transaction that deletes the key, if this call is responsible for
+      // deleting it.
       contender.leave().ifPresent(queues::removeKey);
     }
   }

@@ -84,11 +84,13 @@ final class OpenCalls {
             Status.UNAVAILABLE.withDescription(
                 EtcdErrors.invalidToken().getStatus().getDescription()));
       } else {
+        // Runs the call's own periodic checks.
         open.tick(now);
       }
     }
     if (!checkingLeader && calls.stream().anyMatch(OpenCall::needsLeader)) {
       checkingLeader = true;
+      // Read the store's statistics, only to see whether a leader responds.
       loop.whenDone(
           store.state(LEADER_CHECK),
           (_, error) -> {

@@ -67,6 +67,7 @@ final class RangeCall {
           EtcdErrors.error(Status.INVALID_ARGUMENT, "invalid sort option"));
     }
     RangeCall reading = new RangeCall(store, call, range);
+    // Only one large response may grow at a time, and finish() lets the next one do so.
     return reading.attempt(MAX_ATTEMPTS).whenComplete((_, _) -> reading.memory.finish());
   }
 

@@ -130,7 +130,8 @@ final class SnapshotCalls implements AutoCloseable {
 
     private void send() throws IOException {
       call.reserve(MEMORY_BYTES).join();
-      // Fails with etcd's own error while the group has no leader.
+      // Read the store's revision for the response header. This fails with etcd's own error while
+      // the group has no leader.
       MvccAnswer.Read state = store.state(call.options()).join();
       header = store.header(state);
       try (SourceCheckpoint checkpoint = host.checkpoint()) {

@@ -15,6 +15,9 @@ import java.util.function.Predicate;
  * their disk space. Only each group's leader is polled; the other replicas do the same work
  * concurrently. The etcd group holds all keys of the etcd API, whereas the sharded groups divide
  * the other protocols' keys among them by slot.
+ *
+ * @param store sends requests to the etcd group
+ * @param cluster lists the sharded groups, and sends commands to them
  */
 record SpaceReclaimer(EtcdStore store, HostCluster cluster, Timer timer) {
   private static final long POLL_NANOS = 50_000_000L;

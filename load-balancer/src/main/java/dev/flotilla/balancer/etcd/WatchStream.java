@@ -416,6 +416,8 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
         watches.values().stream()
             .mapToLong(watch -> watch.nextRevision() - 1)
             .reduce(reached, Math::max);
+    // A watch may start at a revision that does not exist yet. hasSeen() is whether a watch has
+    // received all its events up to the revision.
     boolean exists = revision <= Math.max(reached, feed.nextRevision() - 1);
     if (!exists || !watches.values().stream().allMatch(watch -> feed.hasSeen(watch, revision))) {
       return;
@@ -468,6 +470,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     if (requestDeferred) {
       requestNext();
     }
+    // The feed pauses a watch that is not ready for events. Let such watches catch up.
     List.copyOf(watches.values()).forEach(feed::resume);
   }
 

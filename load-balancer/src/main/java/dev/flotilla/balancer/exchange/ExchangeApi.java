@@ -29,9 +29,11 @@ import java.util.concurrent.LinkedBlockingQueue;
  * Serves {@code POST /v1/exchange}, in which the Java client sends a batch of protobuf calls (an
  * exchange). A call reads, writes or watches either the keys that are spread over the groups by
  * slot ({@code KvService}), or a keyspace, which is an etcd-style store in one group ({@code
- * MvccService}). The calls run concurrently, and each response is written as soon as it is ready. A
- * call holds its admission permit until then, so a caller that reads slowly delays only its own
- * calls.
+ * MvccService}). {@link KeyFeeds} supplies the changes for watches on the former.
+ *
+ * <p>The calls run concurrently, and each response is written as soon as it is ready. Until then, a
+ * call holds a permit, which counts it against its client's limit on requests in flight. A client
+ * that reads slowly thus delays only its own calls.
  */
 public final class ExchangeApi {
   private final KvService service;

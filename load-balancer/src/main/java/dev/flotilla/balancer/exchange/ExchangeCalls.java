@@ -87,6 +87,7 @@ record ExchangeCalls(
     try {
       return switch (call.getOpCase()) {
         case DESCRIBE -> CompletableFuture.completedFuture(describe(permit));
+        // Returns each group's current log position, from which a new watch would start.
         case POSITION -> watches.position(call.getPosition(), permit, options);
         case BEGIN_DELETION -> beginDeletion(CallFormat.keys(call.getBeginDeletion()), permit);
         case WATCH -> refuse(FailureCode.BAD_REQUEST, "a watch needs a request of its own");
@@ -117,7 +118,9 @@ record ExchangeCalls(
     // The client's scans reveal the keys, so the argument true also requires read permission. A
     // user without it is rejected not here, but at the first scan.
     KvAnswer.Failed refused =
-        permit.permissions().mayRead(keys) ? permit.beginDelete(keys, true) : null;
+        permit.permissions().mayRead(keys)
+            ? permit.beginDelete(keys, /* revealsKeys= */ true)
+            : null;
     return refused == null
         ? CompletableFuture.completedFuture(Answer.newBuilder())
         : refuse(refused.code(), refused.message());

@@ -137,7 +137,11 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
     }
     MvccRequest state =
         new MvccRequest.Read(
-            group(call.getGroup()).id(), HistoryReader.REVISION_RANGE_QUERY, consistency, 0, false);
+            group(call.getGroup()).id(),
+            HistoryReader.REVISION_RANGE_QUERY,
+            consistency,
+            0,
+            /* large= */ false);
     return runUnlessRefused(permit.authorize(state), () -> encode(service.execute(state, options)));
   }
 
@@ -192,7 +196,8 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
             ? KeyInterval.ALL
             : KeyInterval.of(events.getKey(), events.getRangeEnd());
     Query query = Query.newBuilder().setEvents(events).build();
-    MvccRequest page = new MvccRequest.Read(group, query, Consistency.STALE, minIndex, true);
+    MvccRequest page =
+        new MvccRequest.Read(group, query, Consistency.STALE, minIndex, /* large= */ true);
     CallDeadline deadline = CallDeadline.startNow(options);
     return runUnlessRefused(
         permit.authorizeWatch(keys),
@@ -215,7 +220,11 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
   private CompletableFuture<MvccAnswer> awaitIndex(int group, long index, CallOptions options) {
     return service.execute(
         new MvccRequest.Read(
-            group, HistoryReader.REVISION_RANGE_QUERY, Consistency.STALE, index, false),
+            group,
+            HistoryReader.REVISION_RANGE_QUERY,
+            Consistency.STALE,
+            index,
+            /* large= */ false),
         options);
   }
 
@@ -235,7 +244,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
 
   /**
    * Runs the action unless it was refused, and records the outcome in the load statistics and the
-   * slow log.
+   * slow log. The options from {@code withTimer} measure how long the action waits for the group.
    */
   private static CompletableFuture<Answer.Builder> runRecorded(
       KvAnswer.@Nullable Failed refused,

@@ -542,6 +542,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     long remainingNanos = deadlineNanos - now();
+    // isSent() means that all chunks written so far have been sent; more may follow.
     boolean waitsForServer = state == State.HANDLING || (streamed != null && streamed.isSent());
     if (waitsForServer) {
       scheduleCheck(GRACE_NANOS);

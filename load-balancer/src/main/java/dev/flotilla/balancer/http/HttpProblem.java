@@ -64,7 +64,8 @@ public final class HttpProblem extends RuntimeException {
    * no effect, and a retry would fail too.
    */
   public static HttpProblem refused(int status, String code, String detail) {
-    return new HttpProblem(status, code, OutcomeCode.NOT_APPLIED, false, ResponseMeta.NONE, detail);
+    return new HttpProblem(
+        status, code, OutcomeCode.NOT_APPLIED, /* retryable= */ false, ResponseMeta.NONE, detail);
   }
 
   public static HttpProblem badRequest(String detail) {
@@ -98,7 +99,12 @@ public final class HttpProblem extends RuntimeException {
 
   public static HttpProblem overloaded(String detail) {
     return new HttpProblem(
-        429, "OVERLOADED", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
+        429,
+        "OVERLOADED",
+        OutcomeCode.NOT_APPLIED,
+        /* retryable= */ true,
+        ResponseMeta.NONE,
+        detail);
   }
 
   /**
@@ -107,12 +113,18 @@ public final class HttpProblem extends RuntimeException {
    */
   public static HttpProblem unavailable(String detail) {
     return new HttpProblem(
-        503, "UNAVAILABLE", OutcomeCode.NOT_APPLIED, true, ResponseMeta.NONE, detail);
+        503,
+        "UNAVAILABLE",
+        OutcomeCode.NOT_APPLIED,
+        /* retryable= */ true,
+        ResponseMeta.NONE,
+        detail);
   }
 
   /** Returns the problem for an internal error, which indicates a bug. */
   public static HttpProblem internal(ResponseMeta meta, String detail) {
-    return new HttpProblem(500, "INTERNAL", OutcomeCode.UNKNOWN, false, meta, detail);
+    return new HttpProblem(
+        500, "INTERNAL", OutcomeCode.UNKNOWN, /* retryable= */ false, meta, detail);
   }
 
   /**
@@ -121,7 +133,7 @@ public final class HttpProblem extends RuntimeException {
    */
   public static HttpProblem outcomeUnknown(String detail) {
     return new HttpProblem(
-        503, "UNAVAILABLE", OutcomeCode.UNKNOWN, true, ResponseMeta.NONE, detail);
+        503, "UNAVAILABLE", OutcomeCode.UNKNOWN, /* retryable= */ true, ResponseMeta.NONE, detail);
   }
 
   public int status() {

@@ -30,11 +30,12 @@ public final class QueryString {
       int to = PercentCoding.indexOf(bytes, (byte) '&', from, bytes.length);
       if (to > from) {
         int equals = PercentCoding.indexOf(bytes, (byte) '=', from, to);
-        String name = text(PercentCoding.decode(bytes, from, equals, true));
+        String name = text(PercentCoding.decode(bytes, from, equals, /* plusIsSpace= */ true));
         if (!known.contains(name)) {
           throw HttpProblem.badRequest("there is no parameter " + JsonBody.truncate(name));
         }
-        byte[] value = PercentCoding.decode(bytes, Math.min(equals + 1, to), to, true);
+        byte[] value =
+            PercentCoding.decode(bytes, Math.min(equals + 1, to), to, /* plusIsSpace= */ true);
         if (query.parameters.put(name, value) != null) {
           throw HttpProblem.badRequest("the parameter " + name + " is given twice");
         }

@@ -85,7 +85,7 @@ public final class Routes {
   }
 
   private Route fallbackRoute(Handler.Blocking handler) {
-    return new Route("GET", "", 0, false, Privilege.ANYONE, handler, errors);
+    return new Route("GET", "", 0, /* admitted= */ false, Privilege.ANYONE, handler, errors);
   }
 
   private @Nullable Map<String, Route> methods(String path) {
@@ -110,7 +110,8 @@ public final class Routes {
     byte[] bytes = (end < 0 ? path : path.substring(0, end)).getBytes(StandardCharsets.ISO_8859_1);
     try {
       return new String(
-          PercentCoding.decode(bytes, 0, bytes.length, false), StandardCharsets.UTF_8);
+          PercentCoding.decode(bytes, 0, bytes.length, /* plusIsSpace= */ false),
+          StandardCharsets.UTF_8);
     } catch (HttpProblem e) {
       return path; // badly encoded: matches no route
     }
@@ -145,19 +146,32 @@ public final class Routes {
     /** A route that reads or changes data. */
     public static Route data(String method, String path, int maxBodyBytes, Handler.Async handler) {
       return new Route(
-          method, path, maxBodyBytes, true, Privilege.USER, handler, WebResponse::problem);
+          method,
+          path,
+          maxBodyBytes,
+          /* admitted= */ true,
+          Privilege.USER,
+          handler,
+          WebResponse::problem);
     }
 
     /** A route that reads or changes data and blocks. */
     public static Route data(
         String method, String path, int maxBodyBytes, Handler.Blocking handler) {
       return new Route(
-          method, path, maxBodyBytes, true, Privilege.USER, handler, WebResponse::problem);
+          method,
+          path,
+          maxBodyBytes,
+          /* admitted= */ true,
+          Privilege.USER,
+          handler,
+          WebResponse::problem);
     }
 
     /** Returns a read-only route for operators, which is served even under overload. */
     public static Route operatorGet(String path, Handler.Blocking handler) {
-      return new Route("GET", path, 0, false, Privilege.OBSERVE, handler, WebResponse::problem);
+      return new Route(
+          "GET", path, 0, /* admitted= */ false, Privilege.OBSERVE, handler, WebResponse::problem);
     }
 
     public Route withPrivilege(Privilege needed) {

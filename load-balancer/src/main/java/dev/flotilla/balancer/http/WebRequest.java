@@ -122,7 +122,8 @@ public final class WebRequest {
    *     unacceptable
    */
   void admit() {
-    // The flag "admitted" marks data operations. Other requests are counted in complete().
+    // The route's policy says whether the request is a data operation ("admitted"). Other requests
+    // are counted in complete().
     if (policy.admitted()) {
       countAs(RequestKind.OPERATION);
     }
@@ -179,6 +180,7 @@ public final class WebRequest {
    */
   void complete() {
     if (!policy.admitted()) {
+      // The level is the privilege that the route requires.
       countAs(policy.level() == Privilege.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);
     }
     body = received == body.length ? body : Arrays.copyOf(body, received);

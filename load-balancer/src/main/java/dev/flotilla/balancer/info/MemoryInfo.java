@@ -79,6 +79,8 @@ public final class MemoryInfo {
   }
 
   private static long limitOf(Optional<QuotaStatus> quota) {
+    // The effective limit is the configured one, plus any bytes granted because an upgrade changed
+    // how sizes are counted.
     return quota.map(QuotaStatus::effectiveLimitBytes).orElse(0L);
   }
 

@@ -49,7 +49,7 @@ public record LeaseCheckingExecutor(
       LeasePermissions permissions, Command command) {
     if (!command.hasRenewLeases() || permissions.mayUseAll()) {
       // With "true", another user's lease is rejected even if the caller may access its keys.
-      return permissions.check(command, true).thenApply(_ -> command);
+      return permissions.check(command, /* mustOwn= */ true).thenApply(_ -> command);
     }
     // Another user's lease is replaced by id 0, which never exists, so it is reported as expired.
     return permissions
@@ -64,7 +64,7 @@ public record LeaseCheckingExecutor(
   public CompletableFuture<MvccAnswer.Read> read(Query query) {
     return service
         .execute(
-            new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, false),
+            new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, /* large= */ false),
             new CallOptions(remainingOptions.get().timeoutNanos(), null))
         .thenApply(answer ->
             switch (answer) {
@@ -101,7 +101,7 @@ public record LeaseCheckingExecutor(
     Refusal refusal = cause instanceof Refusal known ? known : readFailure("internal error");
     // The term is unknown (0), and false means that no write was sent.
     return KvAnswer.Failed.unanswered(
-        group, 0, refusal.code, false, String.valueOf(refusal.getMessage()));
+        group, 0, refusal.code, /* isWrite= */ false, String.valueOf(refusal.getMessage()));
   }
 
   private static final class Refusal extends RuntimeException {

@@ -70,7 +70,7 @@ public final class KeyNames {
     String group =
         group(slot == null ? keyspace : slots.groupOf(slot)).map(GroupView::name).orElse(null);
     if (!mayRead(reader, name)) {
-      return new ShownKey(null, null, false, group, null);
+      return new ShownKey(null, null, /* cut= */ false, group, null);
     }
     return new ShownKey(
         name.isValidUtf8() ? name.toStringUtf8() : null,

@@ -76,8 +76,10 @@ public final class LoadMetrics {
         .callback(row ->
             eachProtocol((protocol, counts) -> {
               for (OperationOutcome outcome : OperationOutcome.values()) {
-                row.call(counts.calls(false, outcome), protocol, "read", outcome.text());
-                row.call(counts.calls(true, outcome), protocol, "write", outcome.text());
+                row.call(
+                    counts.calls(/* writes= */ false, outcome), protocol, "read", outcome.text());
+                row.call(
+                    counts.calls(/* writes= */ true, outcome), protocol, "write", outcome.text());
               }
             }))
         .register(registry);

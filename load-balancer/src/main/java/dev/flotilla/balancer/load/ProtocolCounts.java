@@ -115,8 +115,8 @@ final class ProtocolCounts {
   private static Sums sumsOf(Counts counts) {
     Sums sums = new Sums();
     for (OperationOutcome outcome : OperationOutcome.values()) {
-      long writes = counts.calls[index(true, outcome)];
-      long calls = writes + counts.calls[index(false, outcome)];
+      long writes = counts.calls[index(/* writes= */ true, outcome)];
+      long calls = writes + counts.calls[index(/* writes= */ false, outcome)];
       sums.calls += calls;
       sums.writes += writes;
       sums.failed += outcome == OperationOutcome.FAILED ? calls : 0;

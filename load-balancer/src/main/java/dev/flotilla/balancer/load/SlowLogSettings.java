@@ -138,7 +138,8 @@ public final class SlowLogSettings implements AutoCloseable {
                 return attemptsLeft > 1
                     ? store(store, change, attemptsLeft - 1)
                     : CompletableFuture.failedFuture(
-                        new MetaException(false, "others keep changing the slow log"));
+                        new MetaException(
+                            /* outcomeUnknown= */ false, "others keep changing the slow log"));
               });
         });
   }

@@ -43,7 +43,10 @@ public final class AccessController {
       Set.of("user", "role", "key", "read", "write", "level", "operations-per-second");
 
   private final KvService service;
+
+  /** Checks the permissions and limits of requests, and owns the audit log. */
   private final AdmissionControl admission;
+
   private final AccessControl access;
 
   AccessController(KvService service, AdmissionControl admission) {
@@ -90,9 +93,9 @@ public final class AccessController {
           case "grant" -> AccessChanges.extendRole(role(role, fields));
           case "deny-mass-deletion" -> {
             requireMassDeletionBanSupport();
-            yield AccessChanges.denyMassDeletion(role, true);
+            yield AccessChanges.denyMassDeletion(role, /* denied= */ true);
           }
-          case "allow-mass-deletion" -> AccessChanges.denyMassDeletion(role, false);
+          case "allow-mass-deletion" -> AccessChanges.denyMassDeletion(role, /* denied= */ false);
           case "remove-role" -> AccessChanges.removeRole(role);
           case "enable" -> AccessChanges.enableWithRootToken(hash);
           case "disable" -> AccessChanges.disable();

@@ -54,6 +54,7 @@ record DashboardJson(KvService service, OperatorServices operator) {
         .forEach(
             group -> groups.add(addDesiredState(group(group, traffic), snapshot.cluster(), group)));
     addProgress(json, snapshot.cluster());
+    // Add node health, backups, and the planned moves of replicas and leaders.
     MaintenanceJson.addTo(json, snapshot);
     json.set("quotas", JsonBody.of(snapshot.cluster().quotas()));
     json.set("balancers", JsonBody.of(snapshot.cluster().balancers()));

@@ -22,10 +22,10 @@ import reactor.core.scheduler.Schedulers;
 
 /**
  * Streams the cluster's status to the dashboard as server-sent events (WHATWG HTML, section 9.2).
- * The first event, {@code past}, carries the recent history. After that, each {@code cluster} event
- * carries a status snapshot, and each {@code feed} event one entry of the cluster's event log. A
- * slow client skips snapshots, and the server's write timeout disconnects a client that stops
- * reading.
+ * The first event, {@code past}, carries samples of the recent status. After that, each {@code
+ * cluster} event carries a status snapshot, and each {@code feed} event one entry of the cluster's
+ * event log. A slow client skips snapshots, and the server's write timeout disconnects a client
+ * that stops reading.
  */
 @RestController
 public final class EventsController {
@@ -33,7 +33,10 @@ public final class EventsController {
   private static final int RETRY_MILLIS = 1_000;
 
   private final AdmissionControl admission;
+
+  /** Polls the cluster's status, and publishes it to watchers. Each open stream has one watcher. */
   private final ClusterWatch watch;
+
   private final DashboardJson json;
 
   /** The scheduler on which streams block while they wait for updates. */

@@ -28,6 +28,10 @@ import tools.jackson.databind.node.ObjectNode;
 @RestController
 @RequestMapping("/api/log-in")
 public final class LogInController {
+  /**
+   * Provides authentication and the audit log. Each request that it admits has a permit, which
+   * holds the user's permissions.
+   */
   private final AdmissionControl admission;
 
   LogInController(AdmissionControl admission) {

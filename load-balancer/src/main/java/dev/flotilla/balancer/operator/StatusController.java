@@ -62,6 +62,7 @@ public final class StatusController {
     cluster
         .groups()
         .forEach(group -> groups.add(DashboardJson.addDesiredState(group(group), cluster, group)));
+    // Adds the progress of topology changes, the nodes without replicas, and the data centers.
     DashboardJson.addProgress(json, cluster);
     json.set("hotSlots", JsonBody.of(HotSlot.listFrom(cluster)));
     json.set("locks", JsonBody.of(GroupLocks.listFrom(cluster)));

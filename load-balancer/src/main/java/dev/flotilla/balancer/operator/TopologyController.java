@@ -46,7 +46,10 @@ public final class TopologyController {
 
   private final AdmissionControl admission;
 
-  /** The services behind the administrative endpoints. */
+  /**
+   * The services behind the administrative endpoints. {@code quotas()} fetches the usage of the
+   * storage quotas, and {@code membership()} is the registry of balancers.
+   */
   private final OperatorServices operator;
 
   TopologyController(AdmissionControl admission, OperatorServices operator) {
@@ -106,6 +109,10 @@ public final class TopologyController {
         options -> operations().removeNode(name, options));
   }
 
+  /**
+   * Prepares a node for maintenance: it gives up its leaderships, and its replicas are not replaced
+   * while it is down.
+   */
   @PostMapping("/api/nodes/{name}/pause")
   ChangeResult pauseNode(@PathVariable("name") String name, WebRequest request) {
     return change(
@@ -150,12 +157,14 @@ public final class TopologyController {
 
   @PostMapping("/api/placement/pause")
   PlacementReport pausePlacement(WebRequest request) {
-    return changePlacement(request, "pause", dryRun -> operations().pausePlacement(true, dryRun));
+    return changePlacement(
+        request, "pause", dryRun -> operations().pausePlacement(/* paused= */ true, dryRun));
   }
 
   @PostMapping("/api/placement/resume")
   PlacementReport resumePlacement(WebRequest request) {
-    return changePlacement(request, "resume", dryRun -> operations().pausePlacement(false, dryRun));
+    return changePlacement(
+        request, "resume", dryRun -> operations().pausePlacement(/* paused= */ false, dryRun));
   }
 
   @PostMapping("/api/placement")
@@ -174,13 +183,15 @@ public final class TopologyController {
   @PutMapping("/api/placement/pinned/{name}")
   PlacementReport pin(@PathVariable("name") String name, WebRequest request) {
     String text = "pin " + JsonBody.truncate(name);
-    return changePlacement(request, text, dryRun -> operations().pinGroup(name, true, dryRun));
+    return changePlacement(
+        request, text, dryRun -> operations().pinGroup(name, /* pinned= */ true, dryRun));
   }
 
   @DeleteMapping("/api/placement/pinned/{name}")
   PlacementReport unpin(@PathVariable("name") String name, WebRequest request) {
     String text = "unpin " + JsonBody.truncate(name);
-    return changePlacement(request, text, dryRun -> operations().pinGroup(name, false, dryRun));
+    return changePlacement(
+        request, text, dryRun -> operations().pinGroup(name, /* pinned= */ false, dryRun));
   }
 
   @GetMapping("/api/quotas")

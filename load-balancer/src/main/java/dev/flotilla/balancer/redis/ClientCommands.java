@@ -42,7 +42,8 @@ final class ClientCommands {
 
   /**
    * All Redis connections of the balancer. {@code host()} returns the balancer's services, such as
-   * its clock.
+   * its clock. {@code collect} applies a function to each connection on its event loop, and returns
+   * the non-null results.
    */
   private final RedisClients clients;
 

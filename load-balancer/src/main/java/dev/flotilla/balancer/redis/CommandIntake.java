@@ -141,7 +141,7 @@ final class CommandIntake {
   void stop() {
     reader.clear();
     memory.endReadRetry();
-    setWaiting(false, 0);
+    setWaiting(/* waits= */ false, 0);
   }
 
   /**
@@ -155,6 +155,8 @@ final class CommandIntake {
 
   /** Decodes or submits the next command. Returns false if the connection must wait. */
   private boolean processNext(boolean isNextInLine, long now) {
+    // A balancer that has just started briefly waits for the cluster's metadata, such as the users
+    // and roles (access rules).
     if (clients.isStarting()) {
       return false;
     }
@@ -170,7 +172,7 @@ final class CommandIntake {
         reader.decode(client.identity.isAuthenticated(), client.session.retainedBytes(), now);
         // Decoding part of a command ends the wait. A complete one still needs admission.
         if (reader.peek() == null) {
-          setWaiting(false, now);
+          setWaiting(/* waits= */ false, now);
         }
       }
       case Decoded.Command decoded -> {
@@ -196,7 +198,7 @@ final class CommandIntake {
     RedisLimit limit = oversized.argumentTooLong() ? RedisLimit.VALUE_SIZE : RedisLimit.MEMORY;
     reportLimit(limit, command, args, oversized.error());
     reader.consume();
-    reject(command, oversized.error(), true, now);
+    reject(command, oversized.error(), /* oversized= */ true, now);
   }
 
   void reportLimit(
@@ -221,7 +223,8 @@ final class CommandIntake {
         && decoded.arguments().size() > limits.maxKeys()
         && command.spec.keys(decoded.arguments()).size() > limits.maxKeys()) {
       Reply.Failure error = Reply.error(limits.tooManyKeys("a command may have"));
-      rejectOversized(new Decoded.Oversized(error, decoded.arguments(), false), now);
+      rejectOversized(
+          new Decoded.Oversized(error, decoded.arguments(), /* argumentTooLong= */ false), now);
       return true;
     }
     if (command != null && awaitsValueLimit(command.spec, decoded.arguments())) {
@@ -234,7 +237,8 @@ final class CommandIntake {
     }
     reader.consume();
     retriesRead = false;
-    setWaiting(false, now);
+    setWaiting(/* waits= */ false, now);
+    // The count is negative outside a MULTI.
     queuePosition = client.session.queuedInMulti() < 0 ? 0 : queuePosition;
 
     // The memory of the queued MULTI and the watched keys is now charged to EXEC.
@@ -278,6 +282,7 @@ final class CommandIntake {
    */
   private boolean countsAsOperation(CommandSpec command) {
     return command.needsCluster()
+        // A blocked connection waits in a command such as BLPOP.
         && !connection.isBlocked()
         && (!client.session.isRefusing() || command.sessionHandling().changesSubscriptions());
   }
@@ -336,7 +341,7 @@ final class CommandIntake {
           CloseReason.NO_CAPACITY); // clients do not resubscribe after an error
     } else if (!mayChangeConnection(command) && reader.dropCommand()) {
       retriesRead = false;
-      reject(command, error, false, now);
+      reject(command, error, /* oversized= */ false, now);
     } else {
       connection.fail(error, CloseReason.NO_CAPACITY);
     }

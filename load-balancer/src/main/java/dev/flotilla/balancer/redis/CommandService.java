@@ -36,7 +36,10 @@ final class CommandService {
   private final RedisHost host;
   private final CommandTable table;
   private final RedisEngine engine;
+
+  /** Implements Redis's MONITOR. */
   private final CommandMonitors monitors = new CommandMonitors(InstantSource.system());
+
   private final Map<ConnectionLoop, SessionContext> sessionContexts = new IdentityHashMap<>();
   private final Map<CommandSpec, PortCommand> commands = new IdentityHashMap<>();
 
@@ -75,6 +78,8 @@ final class CommandService {
             // optimistic transaction, and lock their keys instead.
             clients.memoryLimits().largeJobs.withRemainingQuota(host.quotas()::remainingBytes),
             clients.metrics());
+    // Connects each event loop that serves connections, with its read cache, to the engine. The
+    // engine itself runs on a single event loop.
     clients.loops().forEach(loop -> sessionContexts.put(loop, engine.attach(loop, loop.cache)));
     clients.engineLoop().execute(engine.notifications()::refresh);
   }

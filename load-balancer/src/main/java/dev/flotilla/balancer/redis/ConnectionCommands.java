@@ -93,6 +93,7 @@ final class ConnectionCommands {
         LOADING,
         STALE,
         FAST);
+    // A container is a command that has only subcommands.
     table.container("ACL", "Tells who a connection is.");
     local.add(
         "ACL|WHOAMI",

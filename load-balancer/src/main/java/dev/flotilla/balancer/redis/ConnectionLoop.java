@@ -203,6 +203,7 @@ final class ConnectionLoop implements IoLoop {
   CompletableFuture<Void> nextRead() {
     CompletableFuture<Void> done = new CompletableFuture<>();
     // A task scheduled from within the loop runs only after the next poll of the sockets.
+    // Network.execute returns false if the loop has shut down.
     Runnable task =
         () -> {
           var _ = eventLoop.schedule(() -> done.complete(null), 0, TimeUnit.NANOSECONDS);

@@ -225,6 +225,7 @@ final class ConnectionMemory {
       }
       overdraft = Math.max(0, bytesWithoutLoan() - quota.heldBytes());
     }
+    // Charge both loans to the balancer-wide memory budget for large commands and replies.
     client.session.setLargeMemoryUsage(largeInputLoan.bytes(), largeReplyLoan.bytes());
     if (overdraft != overdraftBytes) {
       overdraftBytes = overdraft;

@@ -57,7 +57,7 @@ final class LocalCommands {
   void addAsync(
       String usage, int arity, String summary, AsyncHandler command, CommandTrait... traits) {
     CommandTrait[] all = Arrays.copyOf(traits, traits.length + 1, CommandTrait[].class);
-    // The balancer answers a local command regardless of the cluster's load or version.
+    // The balancer answers a local command even if the cluster is overloaded or not yet upgraded.
     all[traits.length] = CommandTrait.RUNS_LOCALLY;
     table.add(usage, arity, KeyPositions.NONE, summary, null, all);
     handlers.put(table.last(), command);

@@ -50,7 +50,7 @@ final class NotificationConfig {
     Permit permit = client.identity.permit();
     if (!mayChange) {
       // Audit the attempt as a denied write of the key that stores the setting.
-      client.connection.onDenied(NotificationSetting.KEY, true);
+      client.connection.onDenied(NotificationSetting.KEY, /* write= */ true);
       throw failure("it is '" + setting.text() + "', and a change needs the privilege operate");
     }
     if (permit.audit().mustRejectActions()) {

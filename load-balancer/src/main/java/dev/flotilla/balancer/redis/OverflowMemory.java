@@ -57,6 +57,7 @@ final class OverflowMemory {
    */
   final LargeJobOptions largeJobs;
 
+  /** The limits on the bytes and keys that a connection may send for one command or MULTI. */
   final InputLimits inputLimits;
 
   private final long maxBytes;

@@ -260,8 +260,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       drainAndClose(CloseReason.BACKLOG);
     }
     updateReservations();
-    // Reads on to detect a blocked client's disconnect, or to free a client stuck writing.
-    // A loan is a permit to use memory that admission control could not reserve.
+    // Reads on to detect a blocked client's disconnect, or to free a client stuck writing. A loan
+    // is a permit to overdraw, that is, to use memory that admission control could not reserve.
     setReading(
         reader.isEmpty()
             || isBlocked()

@@ -73,7 +73,10 @@ public final class RedisPort implements AutoCloseable {
   private final RedisHost host;
 
   private final EventLoop loop;
+
+  /** The open connections. {@code admit} counts a new one, or closes it if there are too many. */
   private final RedisClients clients;
+
   private final @Nullable SslContext tls;
   private final WorkerThreads workers = WorkerThreads.start();
   private final ChannelGroup channels = new DefaultChannelGroup(GlobalEventExecutor.INSTANCE);
@@ -116,6 +119,7 @@ public final class RedisPort implements AutoCloseable {
     // All ports share the settings of the main port, or of the stale-read port if there is no main
     // port.
     Credentials credentials = options.sharedPortOptions().credentials();
+    // On a public server, client certificates are optional.
     this.tls = credentials == null ? null : credentials.forPublicServer("redis");
     try {
       if (options.listen() != null) {
@@ -133,6 +137,7 @@ public final class RedisPort implements AutoCloseable {
       throw e;
     }
     if (credentials != null) {
+      // Periodically close the connections whose certificates have expired or been revoked.
       credentials.addCheckListener(() -> channels.forEach(credentials::closeIfInvalid));
     }
     long intervalNanos = CHECK_INTERVAL.toNanos();
@@ -307,6 +312,7 @@ public final class RedisPort implements AutoCloseable {
   private CompletableFuture<Void> startCheck() {
     CommandService loaded = service;
     if (loaded != null) {
+      // These tasks include removing expired hash fields, and sharing Pub/Sub subscriber counts.
       clients.engineLoop().execute(loaded::runPeriodicTasks);
     }
     if (membership != null && membership.isIsolated() != isolated) {

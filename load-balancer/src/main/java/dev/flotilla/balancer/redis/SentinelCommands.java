@@ -41,6 +41,10 @@ final class SentinelCommands {
   private static final List<String> UNSUPPORTED_SUBCOMMANDS =
       List.of("MONITOR", "REMOVE", "SET", "RESET", "CONFIG", "FLUSHCONFIG");
 
+  /**
+   * This balancer's Redis connections. Its {@code host()} provides the services of the surrounding
+   * balancer.
+   */
   private final RedisClients clients;
 
   /** The cluster's registry of balancers, which also records the holder of each master name. */

@@ -34,8 +34,8 @@ final class SentinelEvents {
 
   void start(LocalCommands local) {
     local.table().group(CommandGroup.PUBSUB);
-    register(local, "", false);
-    register(local, "P", true);
+    register(local, "", /* patterns= */ false);
+    register(local, "P", /* patterns= */ true);
     membership.onSwitch(this::onMasterSwitch);
     membership.onJoin(this::onBalancerJoin);
   }
@@ -113,6 +113,7 @@ final class SentinelEvents {
   }
 
   private void onBalancerJoin(BalancerRecord other) {
+    // Announce the new Sentinel for each master name that both balancers offer to serve.
     for (String name : membership.self().getMastersList()) {
       if (other.getMastersList().contains(name)) {
         String text =

@@ -82,18 +82,19 @@ final class ServerInfo {
   private final KeyspaceInfo keyspace;
   private final List<Section> sections =
       List.of(
-          new Section("Server", true, this::server),
-          new Section("Clients", true, (_, out) -> clients(out)),
-          new Section("Memory", true, this::memory),
-          new Section("Persistence", true, (_, out) -> persistence(out)),
-          new Section("Stats", true, (_, out) -> stats(out)),
-          new Section("Replication", true, (_, out) -> replication(out)),
-          new Section("CPU", true, (_, out) -> new ProcessInfo().addCpuTimes(out::add)),
-          new Section("Modules", true, (_, _) -> {}),
-          new Section("Commandstats", false, (_, out) -> commandStats(out)),
-          new Section("Errorstats", true, (_, out) -> errorStats(out)),
-          new Section("Cluster", true, (_, out) -> out.add("cluster_enabled", 0)),
-          new Section("Keyspace", true, this::keyspace));
+          new Section("Server", /* isDefault= */ true, this::server),
+          new Section("Clients", /* isDefault= */ true, (_, out) -> clients(out)),
+          new Section("Memory", /* isDefault= */ true, this::memory),
+          new Section("Persistence", /* isDefault= */ true, (_, out) -> persistence(out)),
+          new Section("Stats", /* isDefault= */ true, (_, out) -> stats(out)),
+          new Section("Replication", /* isDefault= */ true, (_, out) -> replication(out)),
+          new Section(
+              "CPU", /* isDefault= */ true, (_, out) -> new ProcessInfo().addCpuTimes(out::add)),
+          new Section("Modules", /* isDefault= */ true, (_, _) -> {}),
+          new Section("Commandstats", /* isDefault= */ false, (_, out) -> commandStats(out)),
+          new Section("Errorstats", /* isDefault= */ true, (_, out) -> errorStats(out)),
+          new Section("Cluster", /* isDefault= */ true, (_, out) -> out.add("cluster_enabled", 0)),
+          new Section("Keyspace", /* isDefault= */ true, this::keyspace));
 
   /**
    * The counter values at the last CONFIG RESETSTAT, which INFO subtracts. The counters themselves

@@ -196,6 +196,7 @@ final class SlowLogCommands {
           "NOPERM this user has no permissions to run the '%s' command; it needs the level operate"
               .formatted(command));
     }
+    // If auditing is mandatory, a change that cannot be logged is refused.
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");
     }

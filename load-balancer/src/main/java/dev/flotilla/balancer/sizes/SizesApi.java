@@ -43,7 +43,9 @@ public final class SizesApi {
   private static final Set<String> PARAMETERS =
       Set.of("prefix", "start", "end", "depth", "limit", "largest", "progress");
 
+  /** Provides access to the groups, and converts their failures to HTTP errors. */
   private final KvCalls calls;
+
   private final SizeScanScheduler scheduler;
 
   /**

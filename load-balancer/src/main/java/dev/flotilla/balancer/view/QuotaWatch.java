@@ -32,6 +32,8 @@ public final class QuotaWatch implements AutoCloseable {
   private final GroupCalls groups;
   private final RouterEnvironment environment;
   private final QuotaUsageCollector usageCollector;
+
+  /** Runs each poll, and reports its failure. */
   private final PeriodicTask polls;
 
   private volatile List<QuotaStatus> statuses = List.of();
@@ -75,9 +77,9 @@ public final class QuotaWatch implements AutoCloseable {
   }
 
   /**
-   * Returns the bytes that each quota can still accept as of the last poll, keyed by prefix. The
-   * effective limit is the configured one, plus any bytes granted when an upgrade changed how sizes
-   * are counted.
+   * Returns the bytes that each quota can still accept as of the last poll, keyed by prefix.
+   * Evictable keys count as free space. The effective limit is the configured one, plus any bytes
+   * granted when an upgrade changed how sizes are counted.
    */
   public Map<ByteString, Long> remainingBytes() {
     Map<ByteString, Long> remainingBytes = new LinkedHashMap<>();

@@ -31,6 +31,7 @@ public record StatusSample(
             .toList());
   }
 
+  /** Returns the groups that are affected by findings (diagnosed problems) of this severity. */
   private static List<String> groups(Diagnosis diagnosis, Severity severity) {
     return diagnosis.findings().stream()
         .filter(finding -> finding.severity() == severity)

@@ -83,7 +83,7 @@ public final class EventFeed {
    * The read position: the next revision, the highest Raft log index seen, and whether all events
    * up to that index have been read. The value is a placeholder until a watcher is added.
    */
-  private Cursor cursor = new Cursor(0, 0, false);
+  private Cursor cursor = new Cursor(0, 0, /* upToDate= */ false);
 
   /** Whether the current read includes previous values. */
   private boolean readsPrevValues;
@@ -104,7 +104,7 @@ public final class EventFeed {
 
   /** Creates the feed of a group that stores etcd's keys. */
   public EventFeed(MvccService service, int group, TaskLoop loop) {
-    this(service, group, loop, false);
+    this(service, group, loop, /* smallPolls= */ false);
   }
 
   /**
@@ -113,7 +113,7 @@ public final class EventFeed {
    * waits for events with a long poll whose response is small, and fetches them separately.
    */
   static EventFeed ofShard(MvccService service, int group, TaskLoop loop) {
-    return new EventFeed(service, group, loop, true);
+    return new EventFeed(service, group, loop, /* smallPolls= */ true);
   }
 
   private EventFeed(MvccService service, int group, TaskLoop loop, boolean smallPolls) {

@@ -95,6 +95,7 @@ public final class KeyFeeds implements AutoCloseable {
             : watcher.nextRevision();
       }
 
+      /** Continues the delivery, which pauses when the subscriber is not ready for more events. */
       @Override
       public void resume() {
         feed.resume(watcher);
@@ -112,7 +113,7 @@ public final class KeyFeeds implements AutoCloseable {
 
     SubscriberAdapter(KeyInterval keys, long from, Feeds.Subscriber subscriber) {
       // Subscribers do not need previous values.
-      super(keys, false, from);
+      super(keys, /* wantsPrevValues= */ false, from);
       this.subscriber = subscriber;
     }
 

@@ -37,10 +37,10 @@ final class AccessTable {
           rule("GET", "/api/log-in", USER, 0),
           rule("POST", "/api/log-in", ANYONE, SMALL_BODY),
           rule("DELETE", "/api/log-in", ANYONE, 0),
-          new Rule("GET", pattern("/api/keyspace/keys"), USER, true, 0),
-          new Rule("GET", pattern("/api/keyspace/leases"), USER, true, 0),
-          new Rule("GET", pattern("/api/keyspace/locks"), USER, true, 0),
-          new Rule("GET", pattern("/api/elements"), USER, true, 0),
+          new Rule("GET", pattern("/api/keyspace/keys"), USER, /* admitted= */ true, 0),
+          new Rule("GET", pattern("/api/keyspace/leases"), USER, /* admitted= */ true, 0),
+          new Rule("GET", pattern("/api/keyspace/locks"), USER, /* admitted= */ true, 0),
+          new Rule("GET", pattern("/api/elements"), USER, /* admitted= */ true, 0),
           rule("GET", "/metrics", OBSERVE, 0),
           rule("GET", "/api/status", OBSERVE, 0),
           rule("GET", "/api/events", OBSERVE, 0),
@@ -50,7 +50,12 @@ final class AccessTable {
           rule("GET", "/api/slow", OBSERVE, 0),
           rule("POST", "/api/slow", OPERATE, SMALL_BODY),
           rule("DELETE", "/api/slow", OPERATE, 0),
-          new Rule("POST", pattern("/api/health"), OBSERVE, true, 0), // writes to every group
+          new Rule(
+              "POST",
+              pattern("/api/health"),
+              OBSERVE,
+              /* admitted= */ true,
+              0), // writes to every group
           rule("POST", "/api/step-down", OPERATE, SMALL_BODY),
           rule("POST", "/api/chaos", OPERATE, SMALL_BODY),
           rule("GET", "/api/groups", OBSERVE, 0),
@@ -109,7 +114,7 @@ final class AccessTable {
   }
 
   private static Rule rule(String method, String path, Privilege privilege, int maxBodyBytes) {
-    return new Rule(method, pattern(path), privilege, false, maxBodyBytes);
+    return new Rule(method, pattern(path), privilege, /* admitted= */ false, maxBodyBytes);
   }
 
   private static PathPattern pattern(String path) {

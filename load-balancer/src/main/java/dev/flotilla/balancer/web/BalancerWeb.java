@@ -64,15 +64,16 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     all.add(
         new ExchangeApi(services.service(), changeFeeds.service(), calls.newScanner(), changeFeeds)
             .route());
-    // Totals key sizes by prefix. backgroundPercent is the share of time that such scans may use
-    // under load, a setting that watch() learns by polling the cluster.
+    // Totals key sizes by prefix. Under load, such scans may use only backgroundPercent of the
+    // time. That setting comes from watch(), the poller of the nodes' status.
     all.add(new SizesApi(calls, operatorServices.watch()::backgroundPercent).route());
     // POST /api/write, which stores each payload under the next sequence number.
     all.add(new RecordApi(calls).route());
     NodeReachability nodeReachability =
         new NodeReachability(operatorServices.admin(), services.service()::layout);
-    // The health probes. reachesMajority() is whether a majority of some group's nodes has recently
-    // responded to this balancer.
+    // The health probes. membership() is the registry of balancers, or null without a metadata
+    // group. reachesMajority() is whether a majority of some group's nodes has recently responded
+    // to this balancer.
     all.addAll(
         new Probes(
                 services.service(),

@@ -83,8 +83,9 @@ final class ConnectionRequest extends AbstractServerHttpRequest {
   }
 
   /**
-   * Passes the request through admission control and reads its body. See {@link
-   * IncomingRequest#admit}.
+   * Passes the request through admission control and reads its body.
+   *
+   * @param policy the route's requirements, which are checked before the body is read
    */
   CompletableFuture<WebRequest> admit(RequestPolicy policy) {
     return incoming

@@ -235,25 +235,27 @@ public enum CommandOperation implements Operation<Command> {
   },
 
   /** Releases a transaction's locks, and applies or discards its writes. */
-  RESOLVE("resolve", Levels.V0_4, false),
+  RESOLVE("resolve", Levels.V0_4, /* singleKey= */ false),
 
   /** Deletes the commit decisions of transactions whose locks have all been released. */
-  FORGET("forget", Levels.V0_4, false),
+  FORGET("forget", Levels.V0_4, /* singleKey= */ false),
 
-  ABORT("abort", Levels.V0_4, false),
+  ABORT("abort", Levels.V0_4, /* singleKey= */ false),
 
   /**
    * Advances the replicated clock, by which keys expire. Clients send a tick as a probe, because it
    * changes no key and proves that the group accepts writes.
    */
-  TICK("probe", Levels.V0_1, false),
+  TICK("probe", Levels.V0_1, /* singleKey= */ false),
 
-  ASSIGN_SLOTS("assign_slots", Levels.V0_1, false),
+  /** Sets the slots that the group owns. */
+  ASSIGN_SLOTS("assign_slots", Levels.V0_1, /* singleKey= */ false),
 
-  RAISE_VALUE_LIMIT("raise_value_limit", Levels.V0_5, false),
+  /** Raises the group's maximum value size. */
+  RAISE_VALUE_LIMIT("raise_value_limit", Levels.V0_5, /* singleKey= */ false),
 
   /** A missing operation, or an operation of a later version. */
-  UNKNOWN("unknown", Integer.MAX_VALUE, false);
+  UNKNOWN("unknown", Integer.MAX_VALUE, /* singleKey= */ false);
 
   private final String label;
   private final int level;

@@ -45,10 +45,10 @@ public enum QueryOperation implements Operation<Query> {
   },
 
   /** Reads recent key changes, for watchers. */
-  EVENTS("events", Levels.V0_1, false),
+  EVENTS("events", Levels.V0_1, /* singleKey= */ false),
 
   /** Returns the range of revisions that {@link #EVENTS} can read. */
-  STATE("state", Levels.V0_1, false),
+  STATE("state", Levels.V0_1, /* singleKey= */ false),
 
   /** Evaluates one group's part of a read-only transaction. */
   SNAPSHOT("snapshot", Levels.V0_4, false) {
@@ -57,13 +57,17 @@ public enum QueryOperation implements Operation<Query> {
       Snapshot snapshot = query.getSnapshot();
       // This scan lists the sub-records of a single key, such as the pages of a collection.
       return snapshot.hasScan()
-          ? List.of(new KeyRangeAccess(KeyInterval.ofKey(snapshot.getScan().getKey()), true, false))
+          ? List.of(
+              new KeyRangeAccess(
+                  KeyInterval.ofKey(snapshot.getScan().getKey()),
+                  /* reads= */ true,
+                  /* writes= */ false))
           : CommandOperation.keyAccessesOfAll(snapshot.getPart().getOpsList());
     }
   },
 
   /** Lists the locks and commit decisions of unfinished transactions. */
-  UNFINISHED("unfinished", Levels.V0_4, false),
+  UNFINISHED("unfinished", Levels.V0_4, /* singleKey= */ false),
 
   /** Totals the sizes of the keys in a range. */
   SIZES("sizes", Levels.V0_5, false) {
@@ -75,12 +79,12 @@ public enum QueryOperation implements Operation<Query> {
   },
 
   /** Counts the keys of the Redis databases. */
-  COUNT("count", Levels.V0_6, false),
+  COUNT("count", Levels.V0_6, /* singleKey= */ false),
   /** Lists the Redis hashes that have expired fields to remove. */
-  DUE_KEYS("due_keys", Levels.V0_6, false),
+  DUE_KEYS("due_keys", Levels.V0_6, /* singleKey= */ false),
 
   /** A missing operation, or an operation of a later version. */
-  UNKNOWN("unknown", Integer.MAX_VALUE, false);
+  UNKNOWN("unknown", Integer.MAX_VALUE, /* singleKey= */ false);
 
   private final String label;
   private final int level;
@@ -129,7 +133,7 @@ public enum QueryOperation implements Operation<Query> {
 
   @Override
   public List<KeyRangeAccess> keyAccesses(Query query) {
-    return List.of(new KeyRangeAccess(keys(query), true, false));
+    return List.of(new KeyRangeAccess(keys(query), /* reads= */ true, /* writes= */ false));
   }
 
   /** Returns the size of the largest value that a single-key query may return. */

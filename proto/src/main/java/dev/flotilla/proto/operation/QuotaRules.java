@@ -21,7 +21,8 @@ public final class QuotaRules {
   }
 
   /**
-   * Returns the measure that covers the evictable keys, in which the amount to evict is expressed.
+   * Returns the measure of the keys that the quota may evict (delete to get below its limit). The
+   * amount to evict is expressed in this measure.
    */
   public static QuotaMeasure evictableMeasure(QuotaRule rule) {
     return rule.getOnlyVolatile() ? QuotaMeasure.QUOTA_MEASURE_VOLATILE : enforcedMeasure(rule);

@@ -22,7 +22,10 @@ public final class PeriodicTask implements AutoCloseable {
   }
 
   private final String name;
+
+  /** Logs and counts failures, and tracks which tasks keep failing. */
   private final Tasks tasks;
+
   private volatile boolean failed;
   private volatile boolean closed;
   private volatile @Nullable Thread thread;
@@ -62,7 +65,7 @@ public final class PeriodicTask implements AutoCloseable {
           if (failure == null) {
             onSuccess();
           } else {
-            onFailure(failure, false);
+            onFailure(failure, /* wasThrown= */ false);
           }
         });
     return result;
@@ -71,7 +74,7 @@ public final class PeriodicTask implements AutoCloseable {
   private void onThrown(Throwable failure) {
     // Tests use a strict mode, in which unchecked exceptions propagate.
     tasks.rethrowIfStrict(failure);
-    onFailure(failure, true);
+    onFailure(failure, /* wasThrown= */ true);
   }
 
   private void onSuccess() {

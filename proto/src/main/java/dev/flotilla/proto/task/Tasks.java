@@ -28,7 +28,7 @@ public final class Tasks {
   public static final Tasks PROCESS = new Tasks(System::nanoTime);
 
   /** An instance that rethrows unchecked exceptions, so that tests and simulations notice bugs. */
-  public static final Tasks STRICT = new Tasks(() -> 0, true);
+  public static final Tasks STRICT = new Tasks(() -> 0, /* strict= */ true);
 
   private static final Logger LOG = LoggerFactory.getLogger(Tasks.class);
 
@@ -65,7 +65,7 @@ public final class Tasks {
   private final Map<PeriodicTask, FailureStreak> streaks = new LinkedHashMap<>();
 
   public Tasks(LongSupplier nanoTime) {
-    this(nanoTime, false);
+    this(nanoTime, /* strict= */ false);
   }
 
   private Tasks(LongSupplier nanoTime, boolean strict) {
@@ -173,7 +173,8 @@ public final class Tasks {
     forgetOld();
     long now = nanoTime.getAsLong();
     failures.merge(task.name(), 1L, Long::sum);
-    FailureStreak old = streaks.getOrDefault(task, new FailureStreak(now, now, problem, false));
+    FailureStreak old =
+        streaks.getOrDefault(task, new FailureStreak(now, now, problem, /* logged= */ false));
     Level level =
         wasThrown || now - old.firstNanos >= PERSISTENT_FAILURE_NANOS ? Level.WARN : Level.INFO;
     String kind = task.name() + " " + level;

@@ -56,6 +56,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   private final Clock clock;
   private final ApplyEvent.Listener listener;
   private final NodeMetrics metrics;
+  // Each group's state machine, with its waiting work. A dirty handle may have progress to report.
   private final SortedMap<Integer, StateMachineHandle> handles;
   private final ReplyOutbox replies = new ReplyOutbox();
   private final ArrayDeque<ApplierWork> currentBatch = new ArrayDeque<>();

@@ -87,7 +87,7 @@ public final class SavedStateMachine implements StateMachine {
     try {
       content = read(source);
     } catch (IOException e) {
-      throw new StateStorageException("reading " + source + FILE, false, e);
+      throw new StateStorageException("reading " + source + FILE, /* damage= */ false, e);
     }
     write(directory, content.duplicate());
     load(content);
@@ -100,7 +100,7 @@ public final class SavedStateMachine implements StateMachine {
     } catch (IOException e) {
       throw DiskFullException.isCauseOf(e)
           ? new NoSpaceException("writing " + target + FILE, e)
-          : new StateStorageException("writing " + target + FILE, false, e);
+          : new StateStorageException("writing " + target + FILE, /* damage= */ false, e);
     }
   }
 
@@ -113,7 +113,7 @@ public final class SavedStateMachine implements StateMachine {
     content.flip();
     if (content.limit() < HEADER_BYTES || content.getInt(0) != checksum(content)) {
       // True reports corrupt data, as opposed to an I/O error.
-      throw new StateStorageException(source + FILE + " fails its checksum", true);
+      throw new StateStorageException(source + FILE + " fails its checksum", /* damage= */ true);
     }
     return content;
   }

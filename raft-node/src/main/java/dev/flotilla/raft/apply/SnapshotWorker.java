@@ -180,7 +180,7 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       log.warn("group {}: no folder for a checkpoint", group, e);
       // Report a failed transfer, so that the leader tries again (hazard H43). A SnapshotFailed
       // event would not help: it covers only the peers named in an earlier CheckpointNeeded event.
-      onSent(group, peer, false, 0);
+      onSent(group, peer, /* success= */ false, 0);
     }
   }
 

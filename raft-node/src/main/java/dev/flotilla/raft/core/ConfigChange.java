@@ -188,7 +188,7 @@ final class ConfigChange {
     if (leaderRemoved || followers.all().size() != effective.all().size() - 1) {
       // Heartbeats tell removed nodes that their removal is committed. The argument true would also
       // announce that the group is idle and its heartbeats will pause.
-      heartbeats.send(false);
+      heartbeats.send(/* quiesce= */ false);
     }
     if (leaderRemoved) {
       stepDown();

@@ -21,6 +21,8 @@ import java.util.List;
  * @param incarnation this replica's random id, which changes when the replica loses its data
  * @param unknownPeerMessages the number of messages since startup whose sender's incarnation
  *     differed from the one in the membership
+ * @param elections how often this replica has become a candidate since startup
+ * @param transferring whether a leadership transfer is in progress
  */
 public record CoreStatus(
     Role role,

@@ -167,7 +167,7 @@ final class Election {
   private void startPreVote() {
     roles.toPreCandidate();
     VoteTally votes = new VoteTally(replica.quorum(), replica.needsAllVotes());
-    votes.record(replica.self, true);
+    votes.record(replica.self, /* grant= */ true);
     tally = votes;
     resetTimer(randomRetryTimeout());
     long lastIndex = replica.log.lastIndex();
@@ -201,7 +201,7 @@ final class Election {
       case LOST -> roles.toFollower(replica.term(), 0);
       case WON -> {
         if (replica.role == Role.PRE_CANDIDATE) {
-          campaign(false);
+          campaign(/* leadershipTransfer= */ false);
         } else {
           roles.toLeader();
         }
@@ -276,7 +276,11 @@ final class Election {
     return !request.leadershipTransfer() && hasLiveLeader();
   }
 
-  /** Handles a request of the current term. */
+  /**
+   * Handles a request of the current term. {@code mayVote} is false if this replica knows no
+   * membership, or if its node may have voted under another incarnation and the membership does not
+   * record this one.
+   */
   void onVoteRequest(VoteRequest request) {
     boolean voteAvailable =
         replica.voteState.vote() == request.from()
@@ -296,7 +300,8 @@ final class Election {
   }
 
   void refuseStale(VoteRequest request) {
-    replica.out.sendWhenDurable(new VoteReply(replica.self, request.from(), replica.term(), false));
+    replica.out.sendWhenDurable(
+        new VoteReply(replica.self, request.from(), replica.term(), /* granted= */ false));
   }
 
   /**
@@ -312,7 +317,7 @@ final class Election {
       return;
     }
     // The request was sent after our own vote was on disk, so any reply proves that it is.
-    votes.record(replica.self, true);
+    votes.record(replica.self, /* grant= */ true);
     votes.record(reply.from(), reply.granted());
     actOnOutcome(votes);
   }
@@ -323,7 +328,7 @@ final class Election {
         && votes != null
         && hardState.term() == replica.term()
         && hardState.vote() == replica.self) {
-      votes.record(replica.self, true);
+      votes.record(replica.self, /* grant= */ true);
       actOnOutcome(votes);
     }
   }
@@ -337,7 +342,7 @@ final class Election {
         && replica.mayCampaign()
         && replica.leader == request.from()
         && replica.log.lastIndex() >= request.lastIndex()) {
-      campaign(true);
+      campaign(/* leadershipTransfer= */ true);
     }
   }
 

@@ -108,8 +108,8 @@ final class EntryLog {
 
   /**
    * Returns the first index at which another log has the same term but a different checksum, or -1
-   * if there is none. A log that was restarted after corruption has no checksum, and adopts the
-   * other log's.
+   * if there is none. If corruption has destroyed this log's earlier entries, its checksum is
+   * unknown, and it adopts the other log's.
    *
    * @param otherChecksum the other log's checksum at {@code index}
    * @param next the other log's entries after {@code index}

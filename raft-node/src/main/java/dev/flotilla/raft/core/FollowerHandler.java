@@ -19,6 +19,8 @@ final class FollowerHandler {
   private final ReplicaState replica;
   private final Election election;
   private final RoleChange roles;
+
+  /** Notifies the leader if the checksums of its log and this replica's differ. */
   private final LogComparison comparison;
 
   /**
@@ -147,7 +149,14 @@ final class FollowerHandler {
   private void accept(AppendEntries request, long matchIndex) {
     replica.out.sendWhenDurable(
         new AppendEntriesReply(
-            replica.self, request.from(), replica.term(), true, matchIndex, 0, 0, 0));
+            replica.self,
+            request.from(),
+            replica.term(),
+            /* success= */ true,
+            matchIndex,
+            0,
+            0,
+            0));
   }
 
   private void refuse(AppendEntries request) {
@@ -160,7 +169,7 @@ final class FollowerHandler {
             replica.self,
             request.from(),
             replica.term(),
-            false,
+            /* success= */ false,
             0,
             request.prevIndex(),
             hint,
@@ -241,6 +250,7 @@ final class FollowerHandler {
    */
   private void acknowledge(int to, long matchIndex) {
     replica.out.sendWhenDurable(
-        new AppendEntriesReply(replica.self, to, replica.term(), true, matchIndex, 0, 0, 0));
+        new AppendEntriesReply(
+            replica.self, to, replica.term(), /* success= */ true, matchIndex, 0, 0, 0));
   }
 }

@@ -104,6 +104,7 @@ final class HeartbeatRounds {
     for (Progress progress : followers.all()) {
       // Flow control allows more appends in flight to a follower in another data centre.
       progress.inflights.setRoundTrip(replica.rttNanos.applyAsLong(progress.node));
+      // A heartbeat need not wait for the leader's pending disk writes.
       replica.out.sendNow(heartbeatTo(progress, quiesce));
     }
   }

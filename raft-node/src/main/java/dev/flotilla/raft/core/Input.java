@@ -99,7 +99,7 @@ public sealed interface Input {
    */
   record PeerUnreachable(int peer, boolean deferCampaign) implements Input {
     public PeerUnreachable(int peer) {
-      this(peer, false);
+      this(peer, /* deferCampaign= */ false);
     }
   }
 

@@ -115,6 +115,10 @@ final class LeadershipTransfer {
         : replica.rttNanos.applyAsLong(candidate.node) < replica.rttNanos.applyAsLong(other.node);
   }
 
+  /**
+   * Returns the node's progress if it votes in the effective membership (the latest in the log), or
+   * else null.
+   */
   private @Nullable Progress voter(int node) {
     return replica.memberships.effective().voters().contains(node) ? followers.find(node) : null;
   }

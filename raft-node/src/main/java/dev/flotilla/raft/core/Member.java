@@ -27,7 +27,7 @@ public record Member(int node, long incarnation, String address, boolean promote
   }
 
   public static Member unregistered(int node) {
-    return new Member(node, 0, "", false, 0);
+    return new Member(node, 0, "", /* promote= */ false, 0);
   }
 
   public boolean isRegistered() {
@@ -39,12 +39,12 @@ public record Member(int node, long incarnation, String address, boolean promote
   }
 
   public Member withPromotion(int nodeReplaced) {
-    return new Member(node, incarnation, address, true, nodeReplaced);
+    return new Member(node, incarnation, address, /* promote= */ true, nodeReplaced);
   }
 
   /** Returns a copy without a pending promotion. */
   public Member withoutPromotion() {
-    return new Member(node, incarnation, address, false, 0);
+    return new Member(node, incarnation, address, /* promote= */ false, 0);
   }
 
   boolean hasOnlyDefaults() {

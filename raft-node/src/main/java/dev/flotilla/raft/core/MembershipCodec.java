@@ -105,6 +105,8 @@ public final class MembershipCodec {
     byte[] address = member.address().getBytes(StandardCharsets.UTF_8);
     writeInt(out, address.length);
     out.writeBytes(address);
+    // Whether this learner becomes a voter once it has caught up, and the node (or 0) that is
+    // removed then.
     out.write(member.promote() ? 1 : 0);
     writeInt(out, member.replaces());
   }

@@ -161,9 +161,9 @@ final class MembershipHistory {
   }
 
   /**
-   * Returns whether the membership refers to this incarnation of the node. If the membership has no
-   * incarnation for the node, the replica matches only if it has none for any other node either (it
-   * is not yet "initialised"), and the replica does not replace one that lost its data.
+   * Returns whether the membership refers to this incarnation of the node. If no incarnation is
+   * registered for the node, two conditions must hold: none is registered for any other node either
+   * (the membership is not "initialised"), and the replica does not replace one that lost its data.
    */
   private static boolean refersTo(Membership membership, int node, ReplicaIdentity identity) {
     long registered = membership.incarnationOf(node);

@@ -136,13 +136,19 @@ public sealed interface Message {
       boolean quiesce)
       implements Message {
     public Heartbeat(int from, int to, long term, long round, long commitIndex) {
-      this(from, to, term, round, commitIndex, 0, false);
+      this(from, to, term, round, commitIndex, 0, /* quiesce= */ false);
     }
 
     /** Returns a copy that may overtake other messages; see {@link #isPulse}. */
     public Heartbeat asPulse() {
       return new Heartbeat(
-          from, to, term, HeartbeatRounds.NO_ROUND, commitIndex, toIncarnation, false);
+          from,
+          to,
+          term,
+          HeartbeatRounds.NO_ROUND,
+          commitIndex,
+          toIncarnation,
+          /* quiesce= */ false);
     }
   }
 

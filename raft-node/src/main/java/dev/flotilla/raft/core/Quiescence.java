@@ -90,10 +90,10 @@ final class Quiescence {
     if (!idle) {
       announcedRound = HeartbeatRounds.NO_ROUND;
     } else if (announcedRound == HeartbeatRounds.NO_ROUND) {
-      rounds.send(true);
+      rounds.send(/* quiesce= */ true);
       announcedRound = rounds.current();
     } else if (followers.all().stream().anyMatch(each -> each.ackedRound < announcedRound)) {
-      rounds.send(true);
+      rounds.send(/* quiesce= */ true);
     } else {
       // All pauses of a node end together, so that their heartbeats share a message.
       pausedUntilNanos = (Math.floorDiv(replica.nowNanos, pauseNanos()) + 1) * pauseNanos();

@@ -300,7 +300,7 @@ public final class RaftCore {
     }
     // Requests from non-members are accepted (Raft thesis §4.1) while there is no live leader,
     // because a replica that was offline may not know the current leader. Replies count only from
-    // the incarnation that the membership records.
+    // the incarnation that the membership records; any other is a stale replica.
     boolean member = staleReplicas.admits(message.from(), incarnation);
     boolean known = knows(message.from(), incarnation);
     if (message.term() - replica.term() > MAX_TERM_STEP && !(message instanceof PreVoteRequest)) {

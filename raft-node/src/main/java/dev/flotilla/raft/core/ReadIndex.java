@@ -113,7 +113,7 @@ final class ReadIndex {
    */
   void startRound() {
     // False means that the round does not announce a pause of heartbeats, as an idle group's would.
-    rounds.send(false);
+    rounds.send(/* quiesce= */ false);
     if (nextBatch.count > 0 && replica.committedInTerm()) {
       nextBatch.round = rounds.current();
       nextBatch.index = replica.commitment.index(); // not below its value when the reads arrived

@@ -13,9 +13,9 @@ package dev.flotilla.raft.core;
  */
 public record ReplicaIdentity(long incarnation, boolean replacement) {
   /** The identity of a replica without an incarnation. */
-  public static final ReplicaIdentity NONE = new ReplicaIdentity(0, false);
+  public static final ReplicaIdentity NONE = new ReplicaIdentity(0, /* replacement= */ false);
 
   public static ReplicaIdentity of(long incarnation) {
-    return new ReplicaIdentity(incarnation, false);
+    return new ReplicaIdentity(incarnation, /* replacement= */ false);
   }
 }

@@ -107,7 +107,7 @@ public final class NodeIdentityFile {
         new NodeIdentityFile(
             disk,
             new NodeIdentity(clusterId, node, random.nextLong()),
-            false,
+            /* ready= */ false,
             newFormat,
             Levels.V0_1);
     created.write();

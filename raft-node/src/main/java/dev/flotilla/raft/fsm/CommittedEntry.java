@@ -18,6 +18,6 @@ public record CommittedEntry(
 
   /** Creates an entry that no client sent. */
   public CommittedEntry(long index, long term, long stampMillis, List<byte[]> commands) {
-    this(index, term, stampMillis, false, commands);
+    this(index, term, stampMillis, /* fromClients= */ false, commands);
   }
 }

@@ -9,6 +9,6 @@ public final class NoSpaceException extends StateStorageException {
 
   public NoSpaceException(String message, Throwable cause) {
     // False means that the stored data is not damaged.
-    super(message, false, cause);
+    super(message, /* damage= */ false, cause);
   }
 }

@@ -111,7 +111,10 @@ public final class GroupLog implements LogReader {
     state.setHardState(hardState);
   }
 
-  /** Removes everything up to the base; later entries stay. */
+  /**
+   * Removes everything up to the base; later entries stay. {@code markReclaimable} makes the next
+   * sync look for unused segment files.
+   */
   public void compactTo(SnapshotMeta base) {
     log.checkUsable(state);
     state.checkCompact(base);

@@ -4,9 +4,9 @@ import dev.flotilla.raft.core.HardState;
 import dev.flotilla.raft.core.SnapshotMeta;
 
 /**
- * The write-ahead log's in-memory state for one group: its hard state, its entries' locations, and
- * its base (the position just before its first entry). Writing and replaying a record use the same
- * methods, so that a restart leads to the same state.
+ * The write-ahead log's in-memory state for one group: its hard state, the locations of its entries
+ * in the log files, and its base (the position just before its first entry). Writing and replaying
+ * a record use the same methods, so that a restart leads to the same state.
  *
  * <p>Invariant: {@code entries} holds exactly the indexes after {@code base.index()} without a gap.
  */

@@ -49,7 +49,9 @@ public final class LogRepair implements AutoCloseable {
   /** Positions in {@code scanners} of the segments with a valid header. */
   private final SortedSet<Integer> validHeaders = new TreeSet<>();
 
+  /** The groups' states as rebuilt from each run, oldest first. */
   private final List<LogReplay> runs = new ArrayList<>();
+
   private boolean endReached;
 
   private final SortedMap<Integer, GroupState> intact = new TreeMap<>();

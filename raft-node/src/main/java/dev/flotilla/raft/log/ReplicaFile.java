@@ -198,13 +198,15 @@ public final class ReplicaFile implements AutoCloseable {
     if (incarnation == record.incarnation()) {
       throw new IllegalArgumentException("the new incarnation is the old one");
     }
-    write(sequence + 1, new ReplicaRecord(incarnation, true, hardState));
+    write(sequence + 1, new ReplicaRecord(incarnation, /* rejoining= */ true, hardState));
   }
 
   /** Clears the rejoining flag, once the group has registered this incarnation. */
   public void clearRejoining() throws IOException {
     if (record.rejoining()) {
-      write(sequence + 1, new ReplicaRecord(record.incarnation(), false, record.hardState()));
+      write(
+          sequence + 1,
+          new ReplicaRecord(record.incarnation(), /* rejoining= */ false, record.hardState()));
     }
   }
 

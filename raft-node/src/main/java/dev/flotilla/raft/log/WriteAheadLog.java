@@ -132,6 +132,7 @@ public final class WriteAheadLog implements AutoCloseable {
     } catch (IOException | RuntimeException e) {
       recovery.close(e);
       if (active != null) {
+        // Close the new segment, and delete it if nothing was written to it.
         allocator.abandon(active, unwritten, e);
       }
       throw e;
@@ -353,6 +354,7 @@ public final class WriteAheadLog implements AutoCloseable {
   private void rollSegmentIfDue() throws IOException {
     Segment active = writer.segment();
     if (active.end() >= prepareAt) {
+      // If reserveSpace() was called and the reserve is missing, try to create it again.
       reservedSpace.reserve();
       long slack = options.segmentBytes() / SLACK_DIVISOR;
       // zeroFill() selects the size of the writes that fill the new file with zeros.

@@ -84,7 +84,7 @@ final class ClientIngress {
   }
 
   void submit(ClientChannel channel, RequestBatch batch) {
-    submit(channel, batch, false);
+    submit(channel, batch, /* internal= */ false);
   }
 
   /**

@@ -52,7 +52,10 @@ final class NodeBackup implements BackupHandler {
   private final ReplicaContext context;
   private final EventQueue queue;
 
-  /** Confined to the node's event loop thread. */
+  /**
+   * The replicas by group id, confined to the node's event loop thread. A replica's {@code cuts}
+   * holds and releases its writes, and reads its group's clock.
+   */
   private final SortedMap<Integer, Replica> replicas;
 
   NodeBackup(ReplicaContext context, EventQueue queue, SortedMap<Integer, Replica> replicas) {

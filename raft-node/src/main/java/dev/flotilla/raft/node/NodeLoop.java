@@ -164,6 +164,8 @@ public final class NodeLoop {
       sendKeepAlives();
       syncAndSend();
       sealIfIdle();
+      // The awaited nodes are about to be added to a group, whose leader first waits for a
+      // connection to them.
       peerSet.refresh(
           replicas.values(), activeReplicas, membershipChanges.awaitedNodes(), context.nowNanos);
       activeReplicas.forEach(replica -> {
@@ -334,7 +336,10 @@ public final class NodeLoop {
     }
   }
 
-  /** Writes to disk and sends. Messages that depend on a write leave only after its fsync. */
+  /**
+   * Writes to disk, and sends the messages queued for other nodes ({@code context.peers}). Messages
+   * that depend on a write leave only after its fsync, and {@code sendImmediate} sends the others.
+   */
   private void syncAndSend() {
     for (int syncs = 0; wal.isDirty() && syncs < MAX_SYNCS_PER_PASS; syncs++) {
       context.peers.sendImmediate();
@@ -402,6 +407,8 @@ public final class NodeLoop {
       quiet = wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
       writtenAtQuietCheck = wal.writtenBytes();
       if (quiet) {
+        // Compact past any snapshot left from an earlier transfer, so that its files can be
+        // deleted.
         replicas.values().forEach(replica -> replica.compaction.startIfSnapshotIsStale());
       }
     }

@@ -63,15 +63,24 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
   private final NodeLoop loop;
   private final ApplyExecutor applier;
   private final SnapshotWorker snapshots;
+
+  /** Checks clients' requests, and queues them for the event loop. */
   private final ClientIngress ingress;
+
+  /** Receives the messages of other nodes. */
   private final NodeReceiver receiver;
+
+  /** Serves backup processes' requests for checkpoints and log entries. */
   private final NodeBackup backup;
+
   private final NodeMetrics metrics;
 
   /** Throttles snapshots and backups as the rate of served client requests grows. */
   private final NodeBudget budget;
 
+  /** The recent elections, failures and audited commands, for operators. */
   private final NodeEvents events;
+
   private final CompletableFuture<Void> bootstrapRequested = new CompletableFuture<>();
   private boolean closed;
 
@@ -189,7 +198,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
    */
   @Override
   public void submitOwn(ClientChannel channel, RequestBatch batch) {
-    ingress.submit(channel, batch, true);
+    ingress.submit(channel, batch, /* internal= */ true);
   }
 
   /** Returns the random id of the node's data directory, which changes when the disk is wiped. */
@@ -248,8 +257,9 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
    */
   @Override
   public CompletableFuture<ReplicaCopy> stopReplica(ReplicaCopy earlierCopy) {
-    return enqueue(
-        done -> new LoopEvent.CopyRequested(earlierCopy.getGroup(), false, earlierCopy, done));
+    return enqueue(done ->
+        new LoopEvent.CopyRequested(
+            earlierCopy.getGroup(), /* stateOnly= */ false, earlierCopy, done));
   }
 
   @Override
@@ -264,7 +274,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
 
   @Override
   public CompletableFuture<NodeStatus> statusOf(Set<Integer> groups) {
-    return enqueue(future -> new LoopEvent.StatusRequested(groups, false, future));
+    return enqueue(future -> new LoopEvent.StatusRequested(groups, /* stateHash= */ false, future));
   }
 
   @Override
@@ -272,6 +282,10 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     return enqueue(future -> new LoopEvent.LeaderRequested(group, future));
   }
 
+  /**
+   * Creates the new Raft groups of which this node is an initial member. Completes with false if
+   * there are none.
+   */
   @Override
   public CompletableFuture<Boolean> bootstrap() {
     CompletableFuture<Boolean> bootstrapped = enqueue(LoopEvent.BootstrapRequested::new);

@@ -80,6 +80,10 @@ final class ReplicaCopier {
     return new IllegalArgumentException(reason);
   }
 
+  /**
+   * Returns the position of the last entry. An empty log ends at its base, the position up to which
+   * it was compacted.
+   */
   private static LogPosition endOf(GroupLog log) {
     long last = log.lastIndex();
     return position(
@@ -111,6 +115,8 @@ final class ReplicaCopier {
 
   private void checkpoint() {
     CompletableFuture<Boolean> taken = new CompletableFuture<>();
+    // The applier, which runs the state machine, takes the checkpoint between two batches of
+    // entries.
     context.applier.submit(new ApplierWork.Inspect<>(replica.group, this::checkpoint, taken));
     var _ =
         taken.whenComplete((_, failure) -> {

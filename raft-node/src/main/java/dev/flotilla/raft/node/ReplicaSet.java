@@ -127,6 +127,7 @@ final class ReplicaSet {
     }
     storedGroups.add(group);
     context.applier.submit(new ApplierWork.Open(replica.stateMachine()));
+    // The exchange transfers snapshots to and from other nodes.
     context.snapshots.exchange().register(group, replica.snapshots());
     context.metrics.add(group, replica.stateMachine().metrics);
     acceptingGroups.put(
@@ -135,6 +136,7 @@ final class ReplicaSet {
             spec.maxCommandBytes(),
             // Decides which requests may exceed that size limit.
             replica.stateMachine().machine::acceptsLarge,
+            // The group's share of the node's limit on requests in flight.
             replica.inflight(),
             // A roll call is a ReadIndex-style quorum check that a client performs itself.
             opened.rollCalls::answer));
@@ -193,6 +195,10 @@ final class ReplicaSet {
     }
   }
 
+  /**
+   * Opens a replica's directory and state machine in the background ({@code opening.prepare}), and
+   * then its log on the event loop ({@code opening.finish}).
+   */
   private void prepare(ReplicaSpec spec) {
     int group = spec.group();
     ReplicaOpening opening = opener.apply(spec);

@@ -48,6 +48,7 @@ final class ShutdownDrain {
     this.deadlineNanos = deadlineNanos;
     waiters.add(done);
     for (Replica replica : replicas.values()) {
+      // The replica refuses new requests, and is drained once none is in flight.
       replica.drain();
       if (replica.isLeader()) {
         pendingTransfers++;

@@ -99,7 +99,9 @@ final class StatusReport {
             // Why the state machine cannot serve clients, or empty if it can.
             .setOutOfService(replica.outOfServiceReason().orElse(""))
             // Each group replicates a wall clock through its log, which can get ahead of the
-            // voters' system clocks. It is read through "cuts", the replica's backup component.
+            // voters' system clocks. The clock is read through replica.cuts, which otherwise takes
+            // part in cuts: the consistent sets of log positions, one per group, that backups
+            // record.
             .setTimeAheadMillis(replica.cuts.timeAheadMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());

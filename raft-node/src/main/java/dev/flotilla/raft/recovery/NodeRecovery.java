@@ -115,6 +115,7 @@ public final class NodeRecovery {
     List<RecoveredReplica> recovered = new ArrayList<>();
     WriteAheadLog wal = null;
     try {
+      // Delete incomplete uploads of seeds, and the files of seeds that are already installed.
       Seeds.clean(disk);
       wal = walRecovery.open(identity.isLogCreated(), background);
       wal.sync();
@@ -127,6 +128,7 @@ public final class NodeRecovery {
       }
       wal.sync();
       for (ReplicaSpec spec : specs) {
+        // The replica is durable, so its bootstrap from a seed, if any, can be marked as finished.
         Seeds.finish(disk, spec.group());
       }
       if (bootstrap) {
@@ -262,6 +264,7 @@ public final class NodeRecovery {
     @Override
     public RecoveredReplica finish() throws IOException {
       try {
+        // Discard a conflicting log, and create the group's log in the WAL if necessary.
         walRecovery.reconcile(spec, wal);
         ReplicaDirectory directory = walRecovery.directory(spec.group());
         State opened = state == null ? openState(spec, directory) : state;

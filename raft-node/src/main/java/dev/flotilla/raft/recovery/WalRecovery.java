@@ -122,6 +122,7 @@ final class WalRecovery {
   private void finishDeletions(WriteAheadLog wal) throws IOException {
     for (int group : Tombstones.unfinished(disk)) {
       log.info("{}: finishing its deletion", name(group));
+      // begin() makes sure that the marker is durable, and finish() deletes the group's directory.
       Tombstones.begin(disk, group);
       if (wal.group(group).isPresent()) {
         wal.remove(group);
@@ -151,7 +152,9 @@ final class WalRecovery {
     if (seed.isPresent() && !directories.containsKey(group)) {
       ReplicaDirectory.delete(disk, group);
       directories.put(
-          group, create(group, new HardState(seed.get().term(), HardState.NO_VOTE), false));
+          group,
+          create(
+              group, new HardState(seed.get().term(), HardState.NO_VOTE), /* rejoining= */ false));
     }
     Optional<ReplicaDirectory> found = openDirectory(group);
     if (found.isPresent()) {
@@ -264,14 +267,16 @@ final class WalRecovery {
         directory
             .get()
             .saveHardState(newer(directory.get().hardState(), logged.getValue(), name(group)));
+        // A minimum term of 0 keeps the term and vote.
         directory.get().renewIncarnation(reason, 0);
       } else if (specs.containsKey(group)) {
         log.warn("{}: {}; it rejoins its group", name(group), reason);
-        directories.put(group, create(group, logged.getValue(), true));
+        directories.put(group, create(group, logged.getValue(), /* rejoining= */ true));
       }
     }
   }
 
+  /** Creates a replica's directory. A rejoining replica must wait for its group to admit it. */
   private ReplicaDirectory create(int group, HardState hardState, boolean rejoining)
       throws IOException {
     return ReplicaDirectory.create(

@@ -236,6 +236,8 @@ final class ApplyQueue {
       Entry entry = entries.get(i);
       bytes += entry.sizeBytes();
       leaderClock.advanceTo(entry.stampMillis());
+      // A proposal holds the client requests that await the entry's results. There is none if
+      // another node proposed the entry.
       PendingProposals.Proposal proposal = requests.takeCommitted(entry.index(), entry.term());
       if (proposal != null) {
         proposals.add(proposal);

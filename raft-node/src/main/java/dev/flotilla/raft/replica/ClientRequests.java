@@ -223,12 +223,12 @@ final class ClientRequests {
     if (!queries.isEmpty()) {
       List<ClientCall> calls = queries;
       queries = new ArrayList<>();
-      read(calls, false, step);
+      read(calls, /* lease= */ false, step);
     }
     if (!leaseQueries.isEmpty()) {
       List<ClientCall> calls = leaseQueries;
       leaseQueries = new ArrayList<>();
-      read(calls, true, step);
+      read(calls, /* lease= */ true, step);
     }
     if (!commands.isEmpty()) {
       List<ClientCall> calls = commands;

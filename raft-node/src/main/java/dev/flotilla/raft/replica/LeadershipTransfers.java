@@ -59,10 +59,19 @@ public final class LeadershipTransfers {
     } else {
       Replica replica = replicas.get(parameters.getGroup());
       if (replica == null) {
-        recordResult(request, parameters.getGroup(), false, 0, "this node does not host the group");
+        recordResult(
+            request,
+            parameters.getGroup(),
+            /* done= */ false,
+            0,
+            "this node does not host the group");
       } else if (!replica.isLeader()) {
         recordResult(
-            request, replica.group, false, replica.leader(), "this node does not lead the group");
+            request,
+            replica.group,
+            /* done= */ false,
+            replica.leader(),
+            "this node does not lead the group");
       } else {
         request.pending.put(replica.group, replica);
       }
@@ -123,7 +132,7 @@ public final class LeadershipTransfers {
 
   private static void failPendingAndComplete(Request request, String message) {
     for (Replica replica : request.pending.values()) {
-      recordResult(request, replica.group, false, replica.leader(), message);
+      recordResult(request, replica.group, /* done= */ false, replica.leader(), message);
     }
     request.pending.clear();
     request.complete();

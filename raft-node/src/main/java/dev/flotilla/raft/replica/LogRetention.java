@@ -43,12 +43,14 @@ public final class LogRetention {
         .allMatch(target -> target.getProgress().getSerializedSize() == 0)) {
       return Optional.empty();
     }
-    // A replica exposes its group's clock through "cuts", its backup component.
+    // replica.cuts takes the replica's part in cuts (one consistent log position per group, for a
+    // backup). Only its reading of the group's clock is used here.
     OptionalLong groupMillis =
         replicas.stream()
             .filter(replica -> replica.group == clockGroup && replica.leader() != 0)
             .mapToLong(replica -> replica.cuts.groupMillis())
             .findFirst();
+    // Computes how old each target's backups are, and whether they are overdue.
     return Optional.of(new BackupAges(targets, groupMillis, clock.wallMillis()).status());
   }
 

@@ -236,7 +236,12 @@ final class MemberChange {
     TreeSet<Integer> learners = new TreeSet<>(membership.learners());
     learners.add(addedNode);
     Member member =
-        new Member(addedNode, membership.incarnationOf(addedNode), address, true, removedNode);
+        new Member(
+            addedNode,
+            membership.incarnationOf(addedNode),
+            address,
+            /* promote= */ true,
+            removedNode);
     return new Membership(membership.voters(), Set.of(), learners, Set.of(), membership.members())
         .with(member);
   }

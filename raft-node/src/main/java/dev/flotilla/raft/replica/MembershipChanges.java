@@ -50,6 +50,7 @@ public final class MembershipChanges {
       return;
     }
     if (previous != null && request.hasRemove()) {
+      // Removing a learner cancels the change that is waiting for that learner to catch up.
       previous.cancelIfWaitingFor(request.getRemove().getNode());
     }
     if (previous != null && !previous.hasEnded()) {
@@ -79,9 +80,10 @@ public final class MembershipChanges {
   }
 
   /**
-   * Returns the nodes that are to be added to a group but have no connection to this node yet. A
-   * leader proposes a new member only once it is connected, because the address in the operator's
-   * request is unverified, and the group's data must not be sent there.
+   * Returns the nodes that are to be added to a group but have no connection to this node yet. The
+   * address in the operator's request is unverified, so the group's data must not be sent there. A
+   * leader therefore proposes a new member only after that node has dialed it, or has been reached
+   * at an address from the configuration or the cluster's metadata.
    */
   public Set<Integer> awaitedNodes() {
     if (running.isEmpty()) {

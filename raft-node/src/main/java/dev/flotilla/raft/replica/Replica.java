@@ -72,7 +72,7 @@ public final class Replica implements Effects {
   private final ReplicaEvents events;
   private final WakeSchedule wake = new WakeSchedule();
 
-  /** This replica's index in {@link ActiveReplicas}, while it is open. */
+  /** The open replica's index in {@link ActiveReplicas}, which picks those that a pass visits. */
   int position = NO_POSITION;
 
   private Role role = Role.FOLLOWER;

@@ -81,7 +81,7 @@ public final class ReplicaCompaction {
 
   public void startIfDue() {
     if (policy.isDue(context.nowNanos)) {
-      start(false, false);
+      start(/* force= */ false, /* isOverLimit= */ false);
     }
   }
 
@@ -99,7 +99,7 @@ public final class ReplicaCompaction {
     // The entries after the index that retainedAfter returns are kept for backups. Compact only if
     // the log still has earlier ones.
     if (!waitsForFollower && policy.retainedAfter(archivedIndex()) > groupLog.base().index()) {
-      start(true, isOverLimit);
+      start(/* force= */ true, isOverLimit);
     }
   }
 
@@ -111,7 +111,7 @@ public final class ReplicaCompaction {
     long applied = applyQueue.applied().index();
     // The exchange transfers snapshots between nodes. An unused one is not being sent or installed.
     if (context.snapshots.exchange().store(replica.group).hasUnusedBefore(applied)) {
-      startNow(false);
+      startNow(/* isOverLimit= */ false);
     }
   }
 
@@ -132,6 +132,10 @@ public final class ReplicaCompaction {
     }
   }
 
+  /**
+   * Asks the apply thread to flush the state machine to disk. The compaction continues in {@link
+   * #onFlushed}.
+   */
   private void start(boolean force, boolean isOverLimit) {
     if (replica.failure() == null && policy.mayFlush(context.nowNanos)) {
       wasOverLimit = isOverLimit;

@@ -18,13 +18,18 @@ import java.util.Map;
 public final class ReplicaContext {
   public final NodeOptions options;
   public final NodeAddresses addresses;
+
+  /** The node's clock, disk, network and randomness. */
   public final NodeEnvironment env;
+
   public final Clock clock;
   public final NodeMetrics metrics;
   public final PeerOutbox peers;
   public final ApplyExecutor applier;
   public final SnapshotWorker snapshots;
   public final DiskSpaceMonitor disk;
+
+  /** The log of the node's recent events, such as elections. */
   public final NodeEvents events;
 
   /** The latest wall-clock readings of this node and its peers. */

@@ -132,7 +132,7 @@ public final class ReplicaCuts {
         new PendingConfirmation(end, requests.nextId(), context.nowNanos + CONFIRM_TIMEOUT_NANOS);
     pending.add(round);
     // The argument false forbids a lease read, so a quorum must respond.
-    replica.step(new Input.Read(round.readId, false));
+    replica.step(new Input.Read(round.readId, /* lease= */ false));
     return round.done.thenCompose(succeeded -> {
       if (!succeeded) {
         return refusal(end, Verdict.VERDICT_NOT_LEADER);

@@ -33,7 +33,7 @@ final class ReplicaSender {
    */
   private final Map<Integer, Message.Heartbeat> pauseAnnouncements = new TreeMap<>();
 
-  /** The last heartbeat round that was also sent as pulses. */
+  /** The last round (numbered broadcast) of heartbeats that was also sent as pulses. */
   private long pulsedRound;
 
   private long nextPulseNanos = Long.MIN_VALUE;
@@ -102,7 +102,7 @@ final class ReplicaSender {
               last.round(),
               last.commitIndex(),
               last.toIncarnation(),
-              false);
+              /* quiesce= */ false);
       send(new Effect.Send(resent, Effect.SendTiming.IMMEDIATE));
     }
   }

@@ -38,6 +38,7 @@ final class ReplicaSnapshots {
     if (pendingDirectory != null) {
       waiting.add(peer);
     } else {
+      // Sends a stored snapshot if one is new enough, and otherwise leads to startCheckpoint.
       context.snapshots.requestSnapshot(group, peer, term, minIndex);
     }
   }

@@ -171,6 +171,7 @@ public final class RollCallResponder {
       call.answer(reply.setResult(UnsafeByteOperations.unsafeWrap(result.get())));
       return;
     }
+    // These fields are merged into the reply once the query has succeeded.
     call.setReplyFields(reply.build());
     // Long.MAX_VALUE means that the query does not depend on the end of a read lease.
     ApplierWork.Query query =

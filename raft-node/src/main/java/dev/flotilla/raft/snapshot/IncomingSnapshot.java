@@ -29,7 +29,10 @@ final class IncomingSnapshot implements AutoCloseable {
   private final int[] attempts;
   private final BitSet verified = new BitSet();
 
-  /** Files with bytes from an earlier attempt. */
+  /**
+   * Files with bytes from an earlier attempt, which the {@link ChecksumReader} writes again as it
+   * reads them.
+   */
   private final BitSet resumed = new BitSet();
 
   private int writeFileIndex = -1;

@@ -42,8 +42,9 @@ final class SnapshotCheck implements AutoCloseable {
         if (!disk.exists(path)) {
           return Verdict.DAMAGED;
         }
-        // False makes the reader leave the file unmodified.
-        reader = new ChecksumReader(disk.open(path, Disk.OpenMode.READ), false);
+        // The reader can also rewrite the file, to make it durable after a failed sync. Verifying
+        // does not need that.
+        reader = new ChecksumReader(disk.open(path, Disk.OpenMode.READ), /* rewriting= */ false);
       }
       // Each file costs at least one byte, so that many empty files are not checked in one step.
       left -= 1 + reader.advance(left);

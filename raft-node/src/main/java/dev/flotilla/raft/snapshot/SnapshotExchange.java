@@ -392,6 +392,7 @@ public final class SnapshotExchange {
 
   private void refuse(int to, BulkMessage offer, String reason) {
     log.warn("group {}: snapshot of node {} refused: {}", offer.getGroup(), to, reason);
+    // Send the refusal to the node that made the offer.
     context.report(
         offer.getGroup(),
         to,

@@ -206,7 +206,10 @@ public final class SnapshotStore {
     return publish(new StagedCheckpoint(disk, stagingDirectory), base, timestampMillis);
   }
 
-  /** Publishes a checkpoint whose files the caller may have checksummed already. */
+  /**
+   * Publishes a state machine's checkpoint as a snapshot. {@code staged.finish()} syncs and
+   * checksums the files for which the caller has not done so yet.
+   */
   public StoredSnapshot publish(StagedCheckpoint staged, SnapshotMeta base, long timestampMillis)
       throws IOException {
     String stagingDirectory = staged.directory();
@@ -360,6 +363,7 @@ public final class SnapshotStore {
   /** Checks every file's size and checksum against the manifest. */
   public boolean verify(StoredSnapshot snapshot) throws IOException {
     try (SnapshotCheck check = new SnapshotCheck(disk, snapshot)) {
+      // Read all files in a single step, without a byte limit.
       return check.advance(Long.MAX_VALUE) == SnapshotCheck.Verdict.INTACT;
     }
   }

@@ -45,8 +45,10 @@ public final class StagedCheckpoint implements AutoCloseable {
 
   private long read(String name, long budgetBytes) throws IOException {
     if (reader == null) {
-      // False means that the file is only read.
-      reader = new ChecksumReader(disk.open(directory + "/" + name, Disk.OpenMode.READ), false);
+      // Computing the checksum does not write to the file.
+      reader =
+          new ChecksumReader(
+              disk.open(directory + "/" + name, Disk.OpenMode.READ), /* rewriting= */ false);
       reader.file.sync();
     }
     long bytes = reader.advance(budgetBytes);

@@ -155,6 +155,7 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void transferLeadership(
       TransferLeadershipRequest request, StreamObserver<TransferLeadershipReply> reply) {
+    // AdminAudit runs a command on the node, and records its caller and outcome in the audit log.
     respond(AdminAudit.transfer(node, MethodAccess.caller(), request), reply);
   }
 

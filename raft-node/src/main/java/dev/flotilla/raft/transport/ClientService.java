@@ -121,7 +121,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
   public void layout(LayoutRequest request, StreamObserver<ClusterLayout> response) {
     // The status supplies the groups' current members. The argument false omits the checksums of
     // the replicas' data, which are slow to compute.
-    node.status(false)
+    node.status(/* stateHash= */ false)
         .whenComplete((status, failure) -> {
           response.onNext(
               status == null ? layout.get() : CurrentMembers.addTo(layout.get(), status));

@@ -261,7 +261,7 @@ public final class GrpcTransport implements Transport {
     if (!peers.containsKey(node) && peers.size() >= dialTargets.size() + MAX_UNKNOWN_PEERS) {
       return null;
     }
-    return type.apply(peer(node, running)).newStream(loop, false);
+    return type.apply(peer(node, running)).newStream(loop, /* dialed= */ false);
   }
 
   @Override

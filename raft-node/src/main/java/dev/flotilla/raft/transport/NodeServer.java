@@ -101,6 +101,8 @@ public final class NodeServer implements AutoCloseable {
             .serverBuilder(address)
             .addStreamTracerFactory(refused)
             .addService(transport.service())
+            // The interceptors authorize each call, and expose its connection's attributes to the
+            // services.
             .intercept(new MethodAccess(layout.get().getClusterId(), adminFromAnywhere, rules))
             .intercept(new CallAttributes())
             .addService(clients)

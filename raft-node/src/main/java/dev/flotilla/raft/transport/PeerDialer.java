@@ -124,7 +124,7 @@ final class PeerDialer<M extends MessageLite> {
     }
     ManagedChannel dialed = network.channelBuilder(address, loop).intercept(server).build();
     channel = dialed;
-    PeerLink<M>.Incoming stream = link.newStream(loop, true);
+    PeerLink<M>.Incoming stream = link.newStream(loop, /* dialed= */ true);
     link.type().open(dialed, new Inbound(stream, () -> onStreamEnded(dialed, stream)));
   }
 

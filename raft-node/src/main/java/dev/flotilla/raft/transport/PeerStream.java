@@ -130,6 +130,7 @@ final class PeerStream<M extends MessageLite> {
     });
   }
 
+  /** Runs the action on the event loop, or ends the stream if that loop has shut down. */
   private void execute(Runnable action) {
     if (!Network.execute(loop, action)) {
       ended = true;

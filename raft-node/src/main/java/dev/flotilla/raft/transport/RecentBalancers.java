@@ -37,6 +37,10 @@ public final class RecentBalancers {
     this.nanoTime = nanoTime;
   }
 
+  /**
+   * Records a request's sender and failing tasks. {@code sanitize} truncates the reported failures
+   * for display.
+   */
   synchronized void onStatusRequest(String address, StatusRequest request) {
     if (!request.getCaller().getBalancer() && request.getFailingTasksCount() > 0) {
       supervisorFailures = Tasks.sanitize(request.getFailingTasksList());

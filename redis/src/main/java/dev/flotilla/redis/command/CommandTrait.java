@@ -41,10 +41,10 @@ public sealed interface CommandTrait
   record Notifies(KeyEvent event, boolean always) implements CommandTrait {}
 
   static CommandTrait notifies(KeyEvent event) {
-    return new Notifies(event, false);
+    return new Notifies(event, /* always= */ false);
   }
 
   static CommandTrait notifiesEvenIfUnchanged(KeyEvent event) {
-    return new Notifies(event, true);
+    return new Notifies(event, /* always= */ true);
   }
 }

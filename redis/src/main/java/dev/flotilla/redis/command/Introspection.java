@@ -89,7 +89,7 @@ final class Introspection {
             -3,
             none,
             "Returns the keys that a command names.",
-            (_, arguments) -> keys(arguments, false),
+            (_, arguments) -> keys(arguments, /* withFlags= */ false),
             LOADING,
             STALE,
             CommandTrait.RUNS_LOCALLY)
@@ -98,7 +98,7 @@ final class Introspection {
             -3,
             none,
             "Returns a command's keys, each flagged with the broadest access that the command has to any key.",
-            (_, arguments) -> keys(arguments, true),
+            (_, arguments) -> keys(arguments, /* withFlags= */ true),
             LOADING,
             STALE,
             CommandTrait.RUNS_LOCALLY);

@@ -73,7 +73,7 @@ final class SyntaxTree {
     do {
       choices.add(parseSequence());
     } while (take("|"));
-    return group("oneof", choices).withFlags(false, take("..."));
+    return group("oneof", choices).withFlags(/* isOptional= */ false, take("..."));
   }
 
   private Node parseSequence() {
@@ -100,20 +100,26 @@ final class SyntaxTree {
     List<Node> repeated =
         inner.type.equals("block")
             ? inner.children
-            : List.of(new Node(inner.name, inner.type, inner.children, false, false));
+            : List.of(
+                new Node(
+                    inner.name,
+                    inner.type,
+                    inner.children,
+                    /* optional= */ false,
+                    /* multiple= */ false));
     List<Node> before = nodes.subList(Math.max(0, nodes.size() - repeated.size()), nodes.size());
     if (inner.multiple && before.equals(repeated)) {
       before.clear();
       nodes.add(inner);
     } else {
-      nodes.add(inner.withFlags(true, false));
+      nodes.add(inner.withFlags(/* isOptional= */ true, /* isMultiple= */ false));
     }
   }
 
   private static Node leaf(String word) {
     boolean literal = word.equals(word.toUpperCase(Locale.ROOT));
     String type = literal ? "pure-token" : KEY_ARGUMENT_NAMES.contains(word) ? "key" : "string";
-    return new Node(word, type, List.of(), false, false);
+    return new Node(word, type, List.of(), /* optional= */ false, /* multiple= */ false);
   }
 
   private static Node group(String type, List<Node> nodes) {
@@ -121,7 +127,7 @@ final class SyntaxTree {
       return nodes.getFirst();
     }
     String name = nodes.stream().map(Node::name).collect(Collectors.joining("_"));
-    return new Node(name, type, nodes, false, false);
+    return new Node(name, type, nodes, /* optional= */ false, /* multiple= */ false);
   }
 
   private boolean take(String token) {

@@ -7,10 +7,10 @@ import java.util.function.LongSupplier;
  * or as a Unix timestamp.
  */
 public enum TimeScale {
-  SECONDS(1000, true),
-  MILLIS(1, true),
-  UNIX_SECONDS(1000, false),
-  UNIX_MILLIS(1, false);
+  SECONDS(1000, /* relative= */ true),
+  MILLIS(1, /* relative= */ true),
+  UNIX_SECONDS(1000, /* relative= */ false),
+  UNIX_MILLIS(1, /* relative= */ false);
 
   public final long unitMillis;
 

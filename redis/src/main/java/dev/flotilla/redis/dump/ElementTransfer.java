@@ -92,6 +92,7 @@ interface ElementTransfer {
 
   private static <T> void addAll(
       StoredCollection<T> collection, List<Element> elements, Function<Element, T> toStored) {
+    // restore() adds one element, at the end if the collection is a list.
     elements.forEach(element -> collection.restore(toStored.apply(element)));
     collection.save();
   }

@@ -47,6 +47,7 @@ public final class RemoteSteps {
       // pages, and buffers the step's changes as one Put, whose value stays empty if nothing is
       // written.
       RemoteKey view = new RemoteKey(cluster, key, item, random);
+      // Reruns the step, fetching the missing pages after each run, until none is missing.
       Optional<T> result = view.run(() -> attempt(step, view));
       if (view.pendingWrite().getValue().isEmpty()) {
         return result.orElseThrow();

@@ -32,7 +32,7 @@ record StreamTransfer(KeyView view, ByteString key) implements ElementTransfer {
   private Step readEntries(Id after, StreamHeader initialHeader) {
     Id end = initialHeader.lastId();
     TreeStream stream = TreeStream.open(view, key);
-    long from = after.equals(Id.MIN) ? 0 : stream.countBelow(after, true);
+    long from = after.equals(Id.MIN) ? 0 : stream.countBelow(after, /* orEqual= */ true);
     // If B+tree pages are missing, this step is repeated after they have been fetched.
     List<TreeStream.Item> items =
         stream.hasMissingPages()

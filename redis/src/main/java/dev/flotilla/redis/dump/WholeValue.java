@@ -24,6 +24,8 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
   /**
    * Reads all elements of a key.
    *
+   * @param view the command's view of the database, which fetches data from the cluster on demand
+   * @param item the key's type, stored value and expiry
    * @throws NotReadYet if the view has not yet loaded all pages of the collection's B+tree
    * @throws LimitExceeded if the value exceeds the size limit of a reply
    */

@@ -41,7 +41,10 @@ public final class RedisEngine {
   private final CommandTable table;
   private final EngineEnvironment environment;
   private final IntSupplier maxValueBytes;
+
+  /** The limits on the size and the number of keys of one job (a command, MULTI or script). */
   private final InputLimits inputLimits;
+
   private final EngineEvents events;
 
   /** Lists a database's keys for commands such as SCAN and KEYS. */
@@ -53,7 +56,9 @@ public final class RedisEngine {
   /** The keys for which CLIENT TRACKING sends invalidations. */
   private final TrackedKeys trackedKeys;
 
+  /** The services and caches that all lanes share. */
   private final LaneContext laneContext;
+
   private final LaneScheduler lanes;
 
   /**
@@ -146,6 +151,8 @@ public final class RedisEngine {
         table,
         maxValueBytes,
         inputLimits,
+        // The memory budget for large jobs, and for the large commands and replies that connections
+        // buffer.
         laneContext.largeJobBudget,
         events,
         environment,
@@ -181,7 +188,7 @@ public final class RedisEngine {
     return broker.notifications();
   }
 
-  /** Returns the memory budget for the read sets of all batches. */
+  /** Returns the memory budget for the data that running batches have fetched from the nodes. */
   ReadSetMemory readSetMemory() {
     return lanes.readSetMemory();
   }

@@ -20,8 +20,8 @@
  *
  * <p>The threads share only thread-safe caches, settings and counters, and the state whose changes
  * must take effect before a message could arrive: a client's permissions, whether a connection has
- * closed or its pipeline has failed ({@code JobSource}), and the set of keys with commands in
- * flight ({@code KeysInUse}).
+ * closed or its pipeline has failed, and the set of keys with commands in flight ({@code
+ * KeysInUse}).
  */
 @NullMarked
 package dev.flotilla.redis.engine;

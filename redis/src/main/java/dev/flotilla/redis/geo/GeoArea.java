@@ -22,7 +22,7 @@ record GeoArea(GeoPoint center, boolean isBox, double halfWidth, double halfHeig
   };
 
   static GeoArea circle(GeoPoint center, double radius) {
-    return new GeoArea(center, false, radius, radius);
+    return new GeoArea(center, /* isBox= */ false, radius, radius);
   }
 
   /** Returns the distance in meters from the center to the farthest point of the area. */

@@ -45,7 +45,8 @@ public final class GeoCommands {
 
   /**
    * Registers each command with its syntax, arity, key positions, summary, handler and flags. A
-   * search handler's boolean is whether the command may store its results.
+   * search handler's boolean is whether the command may store its results, and {@code notifies}
+   * names the keyspace notification for a changed key.
    */
   public static void register(CommandTable.Builder table) {
     table
@@ -84,14 +85,14 @@ public final class GeoCommands {
             -7,
             FIRST,
             "Returns the members in a circle or a box.",
-            GeoSearch.handler(Form.AREA_IN_OPTIONS, false),
+            GeoSearch.handler(Form.AREA_IN_OPTIONS, /* mayStore= */ false),
             READONLY)
         .add(
             "GEOSEARCHSTORE destination source" + AREA + " [STOREDIST]",
             -8,
             KeyPositions.FIRST_TWO,
             "Stores the members in a circle or a box.",
-            GeoSearch.handler(Form.AREA_IN_OPTIONS, true),
+            GeoSearch.handler(Form.AREA_IN_OPTIONS, /* mayStore= */ true),
             WRITE,
             notifies(KeyEvent.GEOSEARCHSTORE),
             DENYOOM)
@@ -100,7 +101,7 @@ public final class GeoCommands {
             -6,
             keysWithStoreOption(6),
             "Returns or stores the members within a radius of a point.",
-            GeoSearch.handler(Form.AROUND_POINT, true),
+            GeoSearch.handler(Form.AROUND_POINT, /* mayStore= */ true),
             WRITE,
             notifies(KeyEvent.GEORADIUSSTORE),
             DENYOOM)
@@ -109,14 +110,14 @@ public final class GeoCommands {
             -6,
             FIRST,
             "Returns the members within a radius of a point.",
-            GeoSearch.handler(Form.AROUND_POINT, false),
+            GeoSearch.handler(Form.AROUND_POINT, /* mayStore= */ false),
             READONLY)
         .add(
             "GEORADIUSBYMEMBER" + AROUND_MEMBER + STORE,
             -5,
             keysWithStoreOption(5),
             "Returns or stores the members within a radius of a member.",
-            GeoSearch.handler(Form.AROUND_MEMBER, true),
+            GeoSearch.handler(Form.AROUND_MEMBER, /* mayStore= */ true),
             WRITE,
             notifies(KeyEvent.GEORADIUSSTORE),
             DENYOOM)
@@ -125,7 +126,7 @@ public final class GeoCommands {
             -5,
             FIRST,
             "Returns the members within a radius of a member.",
-            GeoSearch.handler(Form.AROUND_MEMBER, false),
+            GeoSearch.handler(Form.AROUND_MEMBER, /* mayStore= */ false),
             READONLY);
   }
 
@@ -160,7 +161,7 @@ public final class GeoCommands {
       zadd.add(options.next());
     }
     // Runs ZADD. With true, it would increment the scores.
-    return ScoreUpdate.run(context, zadd, false);
+    return ScoreUpdate.run(context, zadd, /* increments= */ false);
   }
 
   private static CommandHandler perMemberHandler(Function<GeoPoint, Reply> describe, Reply absent) {

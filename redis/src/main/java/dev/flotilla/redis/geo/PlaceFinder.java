@@ -55,9 +55,9 @@ final class PlaceFinder {
     for (IndexRange range : rankRanges(area)) {
       while (range.length() > 0 && found.size() < count) {
         // With false, take and skip count from the start of the range.
-        examine(range.take(step, false), found);
+        examine(range.take(step, /* backwards= */ false), found);
         requireLoaded();
-        range = range.skip(step, false);
+        range = range.skip(step, /* backwards= */ false);
         step = Math.min(2 * step, 64L * SMALL_SCAN_SIZE);
       }
     }
@@ -113,8 +113,8 @@ final class PlaceFinder {
     for (GeoCell cell : subArea.cells()) {
       ranges.add(
           IndexRange.between(
-              set.countBelow((double) cell.firstScore(), false),
-              set.countBelow((double) cell.endScore(), false)));
+              set.countBelow((double) cell.firstScore(), /* orEqual= */ false),
+              set.countBelow((double) cell.endScore(), /* orEqual= */ false)));
     }
     requireLoaded();
     return ranges;

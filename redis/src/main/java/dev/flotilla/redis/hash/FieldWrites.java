@@ -39,6 +39,7 @@ final class FieldWrites {
     this.context = context;
     this.arguments = arguments;
     this.key = arguments.get(1);
+    // Opening the hash first expires the fields whose deadlines have passed.
     this.hash = LazyFieldExpiry.openHash(context, key);
   }
 

@@ -161,7 +161,10 @@ public final class HashCommands {
             READONLY);
   }
 
-  /** Opens the hash, after expiring the fields whose deadline (expiry time) has passed. */
+  /**
+   * Opens the hash, which is stored as a B+tree, after expiring the fields whose deadline (expiry
+   * time) has passed.
+   */
   private static TreeHash open(CommandContext context, List<ByteString> arguments) {
     return LazyFieldExpiry.openHash(context, arguments.get(1));
   }

@@ -175,7 +175,8 @@ public final class HyperLogLogCommands {
 
   private static boolean makeDense(CommandContext context, ByteString key, HyperLogLogString old) {
     if (old.isSparse()) {
-      context.update(key, KeyType.STRING, old.withRegisters(old.decode(), false));
+      context.update(
+          key, KeyType.STRING, old.withRegisters(old.decode(), /* mayBeSparse= */ false));
     }
     return old.isSparse();
   }

@@ -177,7 +177,7 @@ public final class GenericCommands {
       throw Errors.noSuchKey();
     }
     if (!from.equals(to)) {
-      copyKey(context, from, context, to, true);
+      copyKey(context, from, context, to, /* replace= */ true);
       context.delete(from);
     }
     return Reply.OK;
@@ -189,7 +189,8 @@ public final class GenericCommands {
       throw Errors.noSuchKey();
     }
     return Reply.flag(
-        copyKey(context, from, context, arguments.get(2), false) && context.delete(from));
+        copyKey(context, from, context, arguments.get(2), /* replace= */ false)
+            && context.delete(from));
   }
 
   private static Reply copy(CommandContext context, List<ByteString> arguments) {
@@ -218,7 +219,8 @@ public final class GenericCommands {
       throw new CommandError(SAME_KEY);
     }
     return Reply.flag(
-        copyKey(context, key, context.inDatabase(database), key, false) && context.delete(key));
+        copyKey(context, key, context.inDatabase(database), key, /* replace= */ false)
+            && context.delete(key));
   }
 
   /**

@@ -77,7 +77,10 @@ final class BatchDeadline {
     return subBatch;
   }
 
-  /** Returns the time until the deadline, but at least enough time for one more request. */
+  /**
+   * Returns the time until the deadline, but at least enough time for one more request, including
+   * the network latency to distant nodes.
+   */
   long remainingNanos(long nowNanos) {
     return Math.max(
         MIN_TIMEOUT_NANOS + ClusterTimeouts.latencyAllowanceNanos(router),

@@ -97,6 +97,7 @@ final class BatchProcessor {
   /**
    * Creates the processor for a batch.
    *
+   * @param committer sends the batch's writes and read validations to the Raft groups
    * @param startSubBatch starts a sub-batch that is split off this batch
    */
   BatchProcessor(
@@ -217,6 +218,7 @@ final class BatchProcessor {
 
   private void run(BatchReader reader) {
     runs++;
+    // Record that the batch no longer waits for any Raft group.
     batch.onReadsComplete();
     enterPhase(LatencyPhase.COMPUTING);
     fullQuotas = context.fullQuotas.mergeWith(fullQuotas);
@@ -424,6 +426,10 @@ final class BatchProcessor {
     retry(cause, 0, "older commands kept using its keys");
   }
 
+  /**
+   * Retries after another writer has changed a key. For a while, the lane's batches then reserve
+   * their keys, and no attempt speculates on the keys that were read.
+   */
   private void onConflict() {
     long now = context.nanoTime();
     if (lastReads != null) {
@@ -527,6 +533,7 @@ final class BatchProcessor {
 
   // ---- ending ----
 
+  /** Completes the jobs' results and metrics, and ends the batch. */
   private void succeed(LaneRun run) {
     run.onSuccess();
     finish();

@@ -288,6 +288,8 @@ final class BatchReader {
         stepExecutor,
         answer -> {
           if (answer instanceof KvAnswer.Committed committed) {
+            // Storing the results fails if a key that the batch relies on has changed since an
+            // earlier read.
             if (reads.accept(committed.results(), snapshot)) {
               read(next);
             } else {

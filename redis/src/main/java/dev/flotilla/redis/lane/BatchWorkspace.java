@@ -38,7 +38,10 @@ final class BatchWorkspace {
    */
   private static final int EXEMPT_INTERNAL_KEYS = 8;
 
-  /** The services and settings that all batches of this balancer share. */
+  /**
+   * The services and settings that all lanes (the queues from which this balancer forms batches)
+   * share.
+   */
   final LaneContext context;
 
   final ReadSet reads;
@@ -54,7 +57,10 @@ final class BatchWorkspace {
   /** Generates the random version IDs of the pages that the run writes. */
   final RandomGenerator stamps;
 
-  /** The kind of thread that this run needs. */
+  /**
+   * The kind of thread that this run needs: the event loop, or a worker for longer or blocking
+   * work.
+   */
   ExecutionTier tier = ExecutionTier.EVENT_LOOP;
 
   /** The 1-based number of the running job. */

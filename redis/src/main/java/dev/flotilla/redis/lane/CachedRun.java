@@ -8,9 +8,9 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs read-only Redis commands directly on cached records, on any event loop. Each command is
- * wrapped in a {@link Job} and executed by the same code as a batch, but bypasses the lanes (the
- * queues in which commands are normally batched and committed).
+ * Runs read-only Redis commands directly on the balancer's cached records, on any event loop.
+ * Normally a job (a command or a MULTI block) waits in a lane, a queue whose jobs run and commit
+ * together as a batch. This class executes jobs with the same code, but bypasses the lanes.
  */
 public final class CachedRun {
   private static final JobSource NO_CONNECTION = new JobSource();
@@ -39,7 +39,7 @@ public final class CachedRun {
       command.keys().forEach(key -> keys.add(reads.key(key)));
     }
     // Fill the read set from the lookup, as a consistent snapshot.
-    reads.accept(keys, lookup, true);
+    reads.accept(keys, lookup, /* snapshot= */ true);
     // The workspace is the commands' private view of the keys, and a LaneRun executes the jobs on
     // it.
     BatchWorkspace workspace = new BatchWorkspace(context, reads, null, jobs, random.nextLong());
@@ -66,6 +66,7 @@ public final class CachedRun {
       }
       replies.add(job.result.reply);
     }
+    // The replies are final, so record metrics such as keyspace hits.
     run.onSuccess();
     return replies;
   }

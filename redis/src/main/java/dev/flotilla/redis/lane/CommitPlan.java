@@ -66,7 +66,7 @@ final class CommitPlan {
     int primary = 0;
     int bestPriority = -1;
     for (BatchKey key : reads.keys()) {
-      Command op = operation(key, true);
+      Command op = operation(key, /* withEdits= */ true);
       if (op == null) {
         continue;
       }
@@ -259,6 +259,7 @@ final class CommitPlan {
       return op;
     }
     BatchKey key = reads.key(op.getPut().getKey());
+    // If the write checks that the key is unchanged, and the key has no parts, none need be kept.
     return key.needsValidation && !key.mayKeepParts()
         ? op.toBuilder().setPut(op.getPut().toBuilder().setKeepParts(false)).build()
         : null;
@@ -269,7 +270,7 @@ final class CommitPlan {
    * use this form, because they send their pages separately.
    */
   static Command operationWithoutEdits(BatchKey key, @Nullable ByteString note) {
-    return withNote(Objects.requireNonNull(operation(key, false)), note);
+    return withNote(Objects.requireNonNull(operation(key, /* withEdits= */ false)), note);
   }
 
   private static @Nullable Command operation(BatchKey key, boolean withEdits) {

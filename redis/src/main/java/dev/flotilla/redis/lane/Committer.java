@@ -43,7 +43,10 @@ final class Committer {
    */
   private record SharingKey(BitSet groups, boolean awaitsOutcome) {}
 
-  /** The services and caches that all batches of this balancer share. */
+  /**
+   * The services and caches that all lanes of this balancer share. A lane is a queue of jobs that
+   * share keys, from which batches are formed.
+   */
   private final LaneContext context;
 
   private final long[] recentHashes = new long[RECENT_KEYS];
@@ -74,6 +77,8 @@ final class Committer {
 
   /**
    * Sends a batch's commit. A batch that had to be executed again never shares a two-phase commit.
+   *
+   * @param plan the batch's writes, and the checks that the keys it read are unchanged
    */
   CompletableFuture<KvAnswer> commit(LaneBatch batch, CommitPlan plan, boolean isFirstRun) {
     // A batch's commit also releases its reservations, which a combined commit cannot do.
@@ -88,6 +93,7 @@ final class Committer {
         return enqueue(transactions, batch, plan.ops(), plan.bytes());
       }
     }
+    // The owner is the id under which the batch has reserved keys.
     return context.router.execute(
         plan.transaction(batch.reservations.owner), context.callOptions(batch));
   }

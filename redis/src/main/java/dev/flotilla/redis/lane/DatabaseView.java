@@ -50,6 +50,8 @@ class DatabaseView implements KeyView {
     if (access != null) {
       access.checkAccess(name, write);
     }
+    // Both calls return the batch's entry for the key, and count it against the number of keys that
+    // one commit may have. The first few internal keys are exempt.
     BatchKey opened = access == null ? workspace.useInternal(name) : workspace.use(name);
     if (access == null && write) {
       // Have the commit check that an internal key is unchanged since it was read, because two
@@ -67,6 +69,10 @@ class DatabaseView implements KeyView {
     return opened;
   }
 
+  /**
+   * Returns the key's current type, value and expiry. {@code requireLoaded} causes a miss if the
+   * key is not loaded, and {@code recordRead} also records that the job's reply depends on the key.
+   */
   private @Nullable Item readItem(BatchKey key) {
     BatchKey.Version version = key.version;
     if (access != null || version != null) {
@@ -82,7 +88,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public @Nullable Item get(ByteString key) {
-    BatchKey source = open(key, false);
+    BatchKey source = open(key, /* write= */ false);
     // The key is not loaded yet, or was loaded without its large value.
     if (source.lacksValue()) {
       workspace.reads.requestValue(source);
@@ -96,9 +102,13 @@ class DatabaseView implements KeyView {
     return source.lacksValue() ? null : item;
   }
 
+  /**
+   * Like {@link #get}, but does not need the value. Both record the lookup for Redis's {@code
+   * keyspace_hits} and {@code keyspace_misses} statistics.
+   */
   @Override
   public @Nullable ItemSummary peek(ByteString key) {
-    BatchKey source = open(key, false);
+    BatchKey source = open(key, /* write= */ false);
     Item item = readItem(source);
     if (access != null) {
       access.recordLookup(item != null);
@@ -112,7 +122,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public void put(ByteString key, KeyType type, ByteString value, long expiresAtMillis) {
-    BatchKey target = open(key, true);
+    BatchKey target = open(key, /* write= */ true);
     checkSize(countBytes(value));
     Item item =
         isPast(expiresAtMillis) ? null : new Item(type, value, clampExpiry(expiresAtMillis));
@@ -122,24 +132,30 @@ class DatabaseView implements KeyView {
   /** Buffers a SET that reads neither the key nor the clock: its TTL counts from the commit. */
   void put(ByteString key, PlainSet set) {
     workspace.writes.replace(
-        open(key, true), new Item(KeyType.STRING, set.value(), 0), set.ttlMillis());
+        open(key, /* write= */ true), new Item(KeyType.STRING, set.value(), 0), set.ttlMillis());
   }
 
+  /**
+   * Sets the value and keeps the expiry. The write buffer's {@code change} keeps a key's parts,
+   * whereas {@code replace} drops them.
+   */
   @Override
   public void update(ByteString key, KeyType type, ByteString value) {
-    BatchKey target = open(key, true);
+    BatchKey target = open(key, /* write= */ true);
     checkSize(countBytes(value));
     Item old = readItem(target);
     if (old != null && old.type() != type) {
       throw CommandError.wrongType();
     }
     workspace.writes.change(
-        target, new Item(type, value, old == null ? 0 : old.expiresAtMillis()), true);
+        target,
+        new Item(type, value, old == null ? 0 : old.expiresAtMillis()),
+        /* valueChanged= */ true);
   }
 
   @Override
   public void expire(ByteString key, long expiresAtMillis) {
-    BatchKey target = open(key, true);
+    BatchKey target = open(key, /* write= */ true);
     Item old = readItem(target);
     if (old == null) {
       return;
@@ -148,13 +164,15 @@ class DatabaseView implements KeyView {
       workspace.writes.replace(target, null, 0);
     } else {
       workspace.writes.change(
-          target, new Item(old.type(), old.value(), clampExpiry(expiresAtMillis)), false);
+          target,
+          new Item(old.type(), old.value(), clampExpiry(expiresAtMillis)),
+          /* valueChanged= */ false);
     }
   }
 
   @Override
   public boolean delete(ByteString key) {
-    BatchKey target = open(key, true);
+    BatchKey target = open(key, /* write= */ true);
     boolean present = readItem(target) != null;
     if (present) {
       workspace.writes.replace(target, null, 0);
@@ -164,7 +182,7 @@ class DatabaseView implements KeyView {
 
   /** Deletes the key without reading it. */
   void deleteBlindly(ByteString key) {
-    workspace.writes.replace(open(key, true), null, 0);
+    workspace.writes.replace(open(key, /* write= */ true), null, 0);
   }
 
   private boolean isPast(long expiresAtMillis) {
@@ -188,7 +206,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public @Nullable ByteString part(ByteString key, long number) {
-    BatchKey owner = open(key, false);
+    BatchKey owner = open(key, /* write= */ false);
     readItem(owner);
     ByteString part = loadedPart(owner, number);
     return part == null ? requestPart(owner, number) : countBytes(part);
@@ -196,7 +214,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public @Nullable ByteString part(ByteString key, long number, long stamp) {
-    BatchKey owner = open(key, false);
+    BatchKey owner = open(key, /* write= */ false);
     readItem(owner);
     ByteString part = loadedPart(owner, number);
     if (part == null) {
@@ -210,6 +228,7 @@ class DatabaseView implements KeyView {
     return countBytes(part);
   }
 
+  /** Counts the bytes as work of the job, which is moved to another thread if it does too much. */
   private ByteString countBytes(ByteString bytes) {
     if (access != null) {
       access.countBytes(bytes.size());
@@ -261,7 +280,7 @@ class DatabaseView implements KeyView {
    */
   @Override
   public void streamParts(ByteString key, long number, long stamp, Supplier<List<Long>> window) {
-    BatchKey owner = open(key, false);
+    BatchKey owner = open(key, /* write= */ false);
     if (workspace.lockingReader != null
         && loadedPart(owner, number) == null
         && cachedPart(owner, number, stamp) == null) {
@@ -279,7 +298,9 @@ class DatabaseView implements KeyView {
       return false;
     }
     workspace.writes.copy(
-        open(key, false), view.open(targetKey, true), new Item(item.type(), item.value(), 0));
+        open(key, /* write= */ false),
+        view.open(targetKey, /* write= */ true),
+        new Item(item.type(), item.value(), 0));
     return true;
   }
 
@@ -290,7 +311,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public void prefetchPart(ByteString key, long number) {
-    BatchKey owner = open(key, false);
+    BatchKey owner = open(key, /* write= */ false);
     if (loadedPart(owner, number) == null) {
       workspace.reads.request(partSource(owner), number);
     }
@@ -298,7 +319,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public void prefetchPart(ByteString key, long number, long stamp) {
-    BatchKey owner = open(key, false);
+    BatchKey owner = open(key, /* write= */ false);
     if (loadedPart(owner, number) == null && cachedPart(owner, number, stamp) == null) {
       workspace.reads.request(partSource(owner), number);
     }
@@ -306,7 +327,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public void putPart(ByteString key, long number, ByteString before, ByteString after) {
-    BatchKey owner = open(key, true);
+    BatchKey owner = open(key, /* write= */ true);
     int max = TxnLimits.maxPartBytes(workspace.context.maxTxnBytes());
     if (after.size() > max) {
       throw new LimitExceeded(

@@ -30,10 +30,11 @@ import org.jspecify.annotations.Nullable;
  * event loop straight to the router (the component that sends requests to group leaders). Each
  * event loop has its own instance, which is confined to that loop.
  *
- * <p>A SET whose key another command is using instead becomes a job in a lane (a queue of commands
- * that share keys and run as one batch), so that it cannot starve a batch that has read the key,
- * and the SETs of a hot key are coalesced into one write. The lanes run on one designated event
- * loop, the engine loop, which a {@link LoopLink} connects with this one.
+ * <p>A SET whose key another command is using takes the regular path: it becomes a job (a unit of
+ * work) in a lane (a queue of jobs that share keys and run as one batch). There it cannot starve a
+ * batch that has read the key, and the SETs of a hot key are coalesced into one write. The lanes
+ * run on one designated event loop, the engine loop, which a {@link LoopLink} connects with this
+ * one.
  */
 public final class DirectSets {
   private record PendingSet(
@@ -45,6 +46,8 @@ public final class DirectSets {
   private final LaneContext context;
   private final LaneScheduler lanes;
   private final LoopLink link;
+
+  /** Collects SETs while many others are in flight, so that they are sent together. */
   private final GroupCommit<PendingSet> queue;
 
   public DirectSets(LaneContext context, LaneScheduler lanes, LoopLink link) {

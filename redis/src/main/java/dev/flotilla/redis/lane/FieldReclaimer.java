@@ -124,7 +124,8 @@ public final class FieldReclaimer {
     List<ByteString> arguments =
         List.of(NAME, key.substring(RedisKeys.prefix(database).size()), Integers.format(fields));
     Invocation command =
-        new Invocation(RECLAIM, arguments, KeyPermissions.ALL, List.of(key), false, null);
+        new Invocation(
+            RECLAIM, arguments, KeyPermissions.ALL, List.of(key), /* local= */ false, null);
     CompletableFuture<Reply> reply = new CompletableFuture<>();
     // Each job needs a source, which normally represents a client's connection.
     JobSource source = new JobSource();

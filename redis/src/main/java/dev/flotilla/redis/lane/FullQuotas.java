@@ -34,8 +34,9 @@ final class FullQuotas {
   private record Rejection(QuotaState state, long nanos) {}
 
   /**
-   * Detects elements that cycle among task queues. A command that drains a queue is exempt from a
-   * full quota, but a move within a cycle drains nothing, and may add only little data.
+   * Detects elements that cycle among queues, as retried tasks do. A command that moves elements
+   * out of a queue, such as LMOVE, may add data despite a quota, because it drains the queue. A
+   * move within a cycle drains nothing, so it may add only a little data.
    */
   final QueueFlows flows;
 

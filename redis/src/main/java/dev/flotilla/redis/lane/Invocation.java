@@ -39,11 +39,16 @@ public record Invocation(
       keys.add(RedisKeys.of(database, key));
     }
     return new Invocation(
-        spec, arguments, permissions, keys, false, PlainSet.parse(spec, arguments, maxValueBytes));
+        spec,
+        arguments,
+        permissions,
+        keys,
+        /* local= */ false,
+        PlainSet.parse(spec, arguments, maxValueBytes));
   }
 
   public static Invocation local(CommandSpec spec, List<ByteString> arguments) {
-    return new Invocation(spec, arguments, KeyPermissions.ALL, List.of(), true, null);
+    return new Invocation(spec, arguments, KeyPermissions.ALL, List.of(), /* local= */ true, null);
   }
 
   /**
@@ -71,8 +76,8 @@ public record Invocation(
 
   /**
    * Returns a key among the arguments that the client certainly may not access, or null if there is
-   * none. Which keys a command reads or writes is known only as it runs, so {@link JobAccess}
-   * checks each access again.
+   * none. Which keys a command reads or writes is known only as it runs, so each access is checked
+   * again then.
    */
   public @Nullable ByteString forbiddenKey() {
     boolean writesAny = false;

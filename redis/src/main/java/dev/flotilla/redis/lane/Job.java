@@ -49,7 +49,10 @@ public final class Job {
    */
   final @Nullable Map<ByteString, Long> watched;
 
-  /** The keys that the job declares, with their database prefix. */
+  /**
+   * The keys that the job declares (watches or names in its arguments), with their database prefix.
+   * A script may also access undeclared keys.
+   */
   final List<ByteString> keys;
 
   final long bytes;

@@ -148,6 +148,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   private boolean hasChanged(Map<ByteString, Long> watched) {
     List<BatchKey> keys = new ArrayList<>(watched.size());
     for (Map.Entry<ByteString, Long> entry : watched.entrySet()) {
+      // use() returns the batch's state for the key, and counts the key against a commit's limit.
       BatchKey key = workspace.use(entry.getKey());
       workspace.requireLoaded(key);
       if (key.version != null || (key.isRead() && key.changeRevision != entry.getValue())) {
@@ -155,6 +156,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       }
       keys.add(key);
     }
+    // The reply depends on these keys, so the commit must validate them.
     keys.forEach(workspace::recordRead);
     return false;
   }
@@ -190,6 +192,7 @@ final class JobContext extends DatabaseView implements CommandContext {
         waits
             ? handleWithBlockingReads(handler, arguments, set, start)
             : handle(handler, arguments, set, start);
+    // Record what the command has removed, which matters under a full storage quota.
     quotas.recordCommand(spec, workspace, start);
     if (access.trace != null && !(reply instanceof Reply.Failure)) {
       access.trace.end(spec, arguments, database());
@@ -235,7 +238,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   /** Forgets what the failed command recorded for keyspace notifications and client tracking. */
   private void resetCommandTrace() {
     if (access.trace != null) {
-      access.trace.begin(false);
+      access.trace.begin(/* isRead= */ false);
     }
   }
 
@@ -255,10 +258,12 @@ final class JobContext extends DatabaseView implements CommandContext {
       random = new SplittableRandom(seed);
       try {
         Reply reply = handle(handler, arguments, set, start);
+        // mustWait() is whether the command has missed, and must block until the data is read.
         if (!workspace.mustWait()) {
           return reply;
         }
       } catch (RunAborted | RuntimeException e) {
+        // The batch is too large if its jobs together exceed the limits of one commit.
         if (!workspace.mustWait() || workspace.isTooLarge()) {
           throw e;
         }
@@ -329,18 +334,18 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public void requireInternalWrite(ByteString key) {
-    access.checkAccess(RedisKeys.ROOT.concat(key), true);
+    access.checkAccess(RedisKeys.ROOT.concat(key), /* write= */ true);
   }
 
   @Override
   public void requireInternalRead(ByteString key) {
-    access.checkAccess(RedisKeys.ROOT.concat(key), false);
+    access.checkAccess(RedisKeys.ROOT.concat(key), /* write= */ false);
   }
 
   @Override
   public void checkMassDeletionAllowed(String command) {
     if (!access.permissions.mayMassDelete()) {
-      throw access.deny(prefix, true, EngineErrors.massDeletionDenied(command));
+      throw access.deny(prefix, /* write= */ true, EngineErrors.massDeletionDenied(command));
     }
   }
 
@@ -405,6 +410,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public DatabaseKeys keyspace(int database) {
+    // The operations that list, count or delete all keys of a numbered Redis database.
     return new ListedKeys(access, workspace, database);
   }
 
@@ -487,7 +493,7 @@ final class JobContext extends DatabaseView implements CommandContext {
   public long publish(ByteString channel, ByteString message, boolean isSharded) {
     ByteString key = MessageLog.permissionKey(channel);
     if (!access.permissions.mayWrite(key)) {
-      throw access.deny(key, true, PubSubCommands.NO_PERMISSION);
+      throw access.deny(key, /* write= */ true, PubSubCommands.NO_PERMISSION);
     }
     workspace.writes.publish(new MessageLog.Message(channel, message, isSharded));
     return isSharded ? channels().shardedSubscribers(channel) : channels().receivers(channel);
@@ -539,6 +545,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public void expireFields(ByteString key, Runnable write) {
+    // Runs the write that removes a hash's expired fields, without checking permissions.
     access.expireFields(job, workspace.use(prefix.concat(key)), write);
   }
 

@@ -113,7 +113,8 @@ final class JobTrace {
     PriorState before = priorStates.get(key);
     if (before == null) {
       if (workspace.context.notifications.wantsNewKeys()) {
-        // The "new" event depends on whether the key existed, even for a blind write.
+        // The "new" event depends on whether the key existed, so even a blind write must load the
+        // key's stored state. isRead() is true once that is loaded.
         workspace.recordRead(key);
       }
       before = new PriorState(key.version, key.current() != null, new ArrayList<>(0));
@@ -162,13 +163,13 @@ final class JobTrace {
         add(key, before.reported);
       }
     });
-    begin(false);
+    begin(/* isRead= */ false);
   }
 
   private void add(BatchKey key, List<KeyEvent> events) {
     if (key.version == null) {
       // Add a no-op write, because only a write can carry a note.
-      workspace.writes.change(key, key.current(), false);
+      workspace.writes.change(key, key.current(), /* valueChanged= */ false);
     }
     changed.computeIfAbsent(key, _ -> new ArrayList<>(2)).addAll(events);
     workspace.writes.grow(EVENT_BYTES * events.size());
@@ -230,8 +231,9 @@ final class JobTrace {
     }
     Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
     // "flotilla export --redis" watches the keys, and uses the notes to distinguish field expiry
-    // from client writes. If fields have expired, a note must therefore list all of its key's
-    // events. That is impossible for a key that a job without a trace has also written.
+    // from client writes. If a command or the background job that reclaims expired fields has
+    // expired any, a note must therefore list all of its key's events. That is impossible for a key
+    // that a job without a trace has also written.
     boolean hasExpiry =
         traces.stream()
             .anyMatch(trace -> trace.hasExpiredFields || trace.job.source.reclaimsExpiredFields);

@@ -18,6 +18,7 @@ final class KeyReservations {
   /** The batch's ID and start time, by which the leaders order competing batches. */
   final Claim owner;
 
+  /** The services that all lanes (the queues from which batches are formed) share. */
   private final LaneContext context;
 
   /**

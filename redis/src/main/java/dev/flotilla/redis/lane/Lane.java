@@ -19,7 +19,11 @@ import org.jspecify.annotations.Nullable;
  * the lane proceeds without it, and defers only the jobs that depend on it.
  */
 final class Lane {
-  /** Binds a key or a connection to a lane for as long as it has jobs in that lane. */
+  /**
+   * Binds a key or a connection to a lane for as long as it has jobs in that lane. {@code
+   * job.assignments} are those of a job's keys, and {@code job.source.assignment} is that of its
+   * connection.
+   */
   static final class Assignment {
     /** The key, or empty if this is the assignment of a connection. */
     final ByteString key;
@@ -225,7 +229,7 @@ final class Lane {
 
   /**
    * Marks the jobs that have waited for a batch that kept failing. A marked job is cancelled if its
-   * client has disconnected.
+   * client has disconnected, because the client has probably resent the command.
    */
   void markJobsDelayed(boolean batchHasStalled) {
     (batchHasStalled ? deferred : queue).forEach(job -> job.delayed = true);

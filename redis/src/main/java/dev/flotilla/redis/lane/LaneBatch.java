@@ -139,9 +139,9 @@ final class LaneBatch implements RetryPolicy {
   }
 
   /**
-   * Fails and removes the cancelled jobs, such as blocking commands whose clients have
-   * disconnected, together with the later jobs of their connections. Returns false if no job is
-   * cancelled.
+   * Fails and removes the cancelled jobs, together with the later jobs of their connections. A job
+   * is cancelled, for example, if its client has disconnected during a blocking command or while
+   * this batch keeps failing. Returns false if no job is cancelled.
    */
   boolean dropCancelled() {
     boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
@@ -180,7 +180,9 @@ final class LaneBatch implements RetryPolicy {
     deadline.timer.enter(LatencyPhase.QUEUED, now);
 
     lane().activeBatches -= blocked == null ? 1 : 0;
-    // Briefly delay the next batch, so that these clients' next commands can join it.
+    // release() removes the jobs from the lane, and returns how many clients will probably send
+    // another command immediately. linger() briefly delays the next batch, so that those commands
+    // can join it.
     lanes.linger(lane(), lanes.release(finished), deadline.ageNanos(now));
     lanes.scheduleIfReady(lane());
     finished.forEach(job -> job.reportLimit(context.events));

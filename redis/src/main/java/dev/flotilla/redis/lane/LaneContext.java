@@ -60,7 +60,10 @@ public final class LaneContext {
   /** Lists a database's keys for commands such as SCAN and KEYS. */
   final DatabaseListing listing;
 
+  /** The commands, such as BLPOP, that wait for a key to change. */
   final Waiters blockedClients;
+
+  /** This balancer's Pub/Sub subscriptions, which its {@link Broker} manages. */
   final Channels channels;
 
   /** The setting of Redis's keyspace notifications. */

@@ -47,8 +47,12 @@ final class LaneRun {
    */
   boolean needsHigherTier;
 
+  /** The services that all lanes of the balancer share. Its {@code events} records metrics. */
   private final LaneContext context;
+
   private final List<Job> jobs;
+
+  /** Rejects the jobs that add data under a key prefix whose storage quota is full. */
   private final QuotaChecker quotas;
 
   /** The jobs' key accesses, recorded for keyspace notifications and client tracking. */
@@ -140,6 +144,10 @@ final class LaneRun {
     return plan;
   }
 
+  /**
+   * Returns the writes that store the jobs' Pub/Sub messages in internal keys, which the balancers
+   * watch.
+   */
   List<Command> pubSubWrites() {
     return workspace.writes.messageWrites(context.maxValueBytes.getAsInt());
   }

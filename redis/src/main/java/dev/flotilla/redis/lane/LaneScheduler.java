@@ -17,7 +17,9 @@ import org.jspecify.annotations.Nullable;
 public final class LaneScheduler {
   private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
+  /** The services and caches that all lanes of the balancer share. */
   private final LaneContext context;
+
   private final Lanes lanes;
 
   /** Sends the writes of all batches to the cluster. */
@@ -99,6 +101,10 @@ public final class LaneScheduler {
     newProcessor(batch).start();
   }
 
+  /**
+   * Returns the processor that reads the batch's keys, runs its jobs and commits them. If the
+   * processor splits the batch, it passes each sub-batch to {@link #start}.
+   */
   private BatchProcessor newProcessor(LaneBatch batch) {
     if (started.isEmpty()) {
       context.schedule(STALL_CHECK_NANOS, this::checkForStalls);
@@ -119,7 +125,7 @@ public final class LaneScheduler {
     }
   }
 
-  /** Returns the memory budget for the read sets of all batches. */
+  /** Returns the memory budget for the data that running batches have fetched from the nodes. */
   public ReadSetMemory readSetMemory() {
     return context.readSetMemory;
   }

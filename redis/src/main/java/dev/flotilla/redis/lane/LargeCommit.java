@@ -27,15 +27,19 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Commits a large job: a Redis command, MULTI or script that is too big for an optimistic
- * transaction and has run under two-phase locking. The writes are sent in steps. First the changed
- * B+tree pages of collections are staged (stored, but not yet visible), then the keys are prepared,
- * and finally one Commit request decides the transaction.
+ * transaction and has run under two-phase locking. A {@link LargeAttempt} sends the writes in steps
+ * (requests of bounded size). First the changed B+tree pages of collections are staged (stored, but
+ * not yet visible), then the keys are prepared, and finally one Commit request decides the
+ * transaction.
  *
- * <p>A {@link LaneRun} is the job's finished execution, in which each key has its {@code stored}
- * state and its buffered write ({@code version}). A {@link LargeAttempt} sends the steps.
+ * <p>Jobs come from queues called lanes, and a {@link LaneRun} is the job's finished execution. Its
+ * workspace holds each key with its {@code stored} state and its buffered write ({@code version}).
+ * A write's edits are its changes to pages.
  */
 final class LargeCommit {
+  /** The services and caches that all lanes of the balancer share. */
   private final LaneContext context;
+
   private final LargeAttempt attempt;
   private final LaneRun run;
   private final List<BatchKey> written = new ArrayList<>();
@@ -228,8 +232,8 @@ final class LargeCommit {
   }
 
   /**
-   * Drops the written keys from the cache that optimistic (speculative) reads use, and wakes
-   * blocked commands.
+   * Drops the written keys from the cache that optimistic (speculative) reads use, wakes blocked
+   * commands, and completes the job's result and metrics.
    */
   void onCommitted() {
     for (BatchKey key : written) {

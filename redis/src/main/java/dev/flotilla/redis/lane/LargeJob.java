@@ -187,6 +187,7 @@ final class LargeJob {
           .read()
           .thenCompose(_ -> {
             enterPhase(LatencyPhase.COMPUTING);
+            // Add the quotas that have recently rejected any commit of this balancer.
             fullQuotas = context.fullQuotas.mergeWith(fullQuotas);
             boolean waitsForPages = job.isMultiOrScript() && rounds >= ROUNDS_BEFORE_WAITING;
             boolean waitsForKeys = waitsForPages && unproductiveRounds >= 2 * ROUNDS_BEFORE_WAITING;
@@ -250,6 +251,8 @@ final class LargeJob {
           failure == null && job.result.exceededLimit == null,
           context.nanoTime() - attemptStartNanos);
       if (failure == null) {
+        // Drop the written keys from the balancer's cache, and wake commands such as BLPOP that
+        // wait for them.
         Objects.requireNonNull(commit).onCommitted();
       } else if (attempt.mayHaveCommitted()) {
         job.setReply(EngineErrors.timeout("its commit got no answer"), CommandOutcome.UNKNOWN);

@@ -46,7 +46,9 @@ final class LargeJobQueue {
    */
   void add(LaneBatch batch) {
     batch.leaveLane();
-    queue.addLast(new QueuedJob(batch, batch.jobs().getFirst(), false, context.nanoTime()));
+    queue.addLast(
+        new QueuedJob(
+            batch, batch.jobs().getFirst(), /* needsAllMemory= */ false, context.nanoTime()));
     if (isActive) {
       // Count the wait as a failed attempt. If the client disconnects once its batch has been
       // failing for some time, it has probably resent the command, so the job is cancelled.
@@ -60,6 +62,7 @@ final class LargeJobQueue {
     isActive = !queue.isEmpty();
     long idleNanos = context.nanoTime() - idleSinceNanos;
     for (QueuedJob next : queue) {
+      // The job's source is its own connection, whose buffered commands do not reduce its share.
       next.job.largeJobMemoryLimit =
           context.largeJobBudget.availableToJob(next.job.source.largeInputBytes);
       if (hasAllMemory(next.job)
@@ -100,7 +103,9 @@ final class LargeJobQueue {
           CommandOutcome.REFUSED);
       if (!finished.needsAllMemory) {
         finished.batch.deadline.recordFailure();
-        queue.addFirst(new QueuedJob(finished.batch, finished.job, true, context.nanoTime()));
+        queue.addFirst(
+            new QueuedJob(
+                finished.batch, finished.job, /* needsAllMemory= */ true, context.nanoTime()));
         return;
       }
     }

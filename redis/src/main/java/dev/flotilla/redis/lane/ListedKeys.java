@@ -55,17 +55,17 @@ final class ListedKeys implements DatabaseKeys {
             type,
             cursor,
             limit,
-            false,
+            /* countOnly= */ false,
             null,
             maxBytes());
-    DatabaseListing.Result listed = fetchListing(query, false);
+    DatabaseListing.Result listed = fetchListing(query, /* write= */ false);
     return new Page(listed.cursor(), names(query, listed));
   }
 
   @Override
   public List<ByteString> matching(ByteString pattern) {
-    Query query = fullQuery(pattern, false);
-    return names(query, fetchListing(query, false));
+    Query query = fullQuery(pattern, /* countOnly= */ false);
+    return names(query, fetchListing(query, /* write= */ false));
   }
 
   /** Returns the first keys with the prefix in byte order, starting at {@code from}. */
@@ -86,10 +86,10 @@ final class ListedKeys implements DatabaseKeys {
               null,
               0,
               pageSize,
-              false,
+              /* countOnly= */ false,
               rest,
               maxBytes());
-      DatabaseListing.Result listed = fetchListing(query, false);
+      DatabaseListing.Result listed = fetchListing(query, /* write= */ false);
       if (workspace.reads.listing(query) == null) {
         throw NotReadYet.INSTANCE;
       }
@@ -102,7 +102,8 @@ final class ListedKeys implements DatabaseKeys {
 
   @Override
   public long count() {
-    DatabaseListing.Result listed = fetchListing(fullQuery(MATCH_ALL, true), false);
+    DatabaseListing.Result listed =
+        fetchListing(fullQuery(MATCH_ALL, /* countOnly= */ true), /* write= */ false);
     long count = listed.count();
     for (BatchKey key : writtenKeysIn(listed)) {
       workspace.requireLoaded(key);
@@ -114,8 +115,8 @@ final class ListedKeys implements DatabaseKeys {
 
   @Override
   public void clear() {
-    Query query = fullQuery(MATCH_ALL, false);
-    names(query, fetchListing(query, true)).forEach(view()::deleteBlindly);
+    Query query = fullQuery(MATCH_ALL, /* countOnly= */ false);
+    names(query, fetchListing(query, /* write= */ true)).forEach(view()::deleteBlindly);
   }
 
   private Query fullQuery(ByteString pattern, boolean countOnly) {
@@ -188,6 +189,7 @@ final class ListedKeys implements DatabaseKeys {
     List<BatchKey> written = new ArrayList<>();
     for (BatchKey key : workspace.reads.keys()) {
       if (key.version != null && listed.covers(key.name)) {
+        // Records that the job's reply depends on an uncommitted write.
         workspace.recordRead(key);
         written.add(key);
       }

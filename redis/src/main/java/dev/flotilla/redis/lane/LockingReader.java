@@ -41,7 +41,7 @@ final class LockingReader {
   /** The cause of a failed blocking read on the job's thread, or null. */
   @Nullable Throwable failure;
 
-  /** The services that the execution of all Redis commands shares. */
+  /** The services that all lanes (the queues in which jobs wait to run) share. */
   private final LaneContext context;
 
   /** The transaction attempt that holds the locks. */
@@ -65,6 +65,7 @@ final class LockingReader {
     // Keep only the values that a command requests, so that a DEL of many keys needs memory only
     // for their names.
     reads.dropUnwantedValues();
+    // The declared keys are the WATCHed ones, and those that the commands' arguments name.
     reads.requestDeclaredKeys(job);
   }
 
@@ -104,7 +105,7 @@ final class LockingReader {
           .read(reads.nextRequest(Levels.V0_6, MAX_REQUEST_KEYS, MAX_REQUEST_PAGES))
           .thenApply(results -> {
             // Storing the results fails if a key has changed since an earlier read.
-            if (!reads.accept(results, false)) {
+            if (!reads.accept(results, /* snapshot= */ false)) {
               throw AttemptFailure.locksLost();
             }
             return true;

@@ -114,7 +114,8 @@ final class QuotaChecker {
 
   /**
    * Returns the size of the stored value if the key was fetched without it, or 0 if the given
-   * uncommitted version has replaced the value. Requests the key if it is needed and not loaded.
+   * uncommitted version has replaced the value. If the size is needed but the key has not been
+   * fetched, this run is discarded, and repeated after fetching the key.
    */
   private static long unreadBytes(
       BatchWorkspace workspace, BatchKey key, BatchKey.@Nullable Version version) {

@@ -28,11 +28,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The completed and pending reads of one attempt of a batch of jobs (Redis commands or MULTI
- * blocks). A read fetches a key listing, or a key's record and some of its parts (numbered
- * sub-records, such as the pages of a collection's B+tree). A speculative read uses a possibly
- * stale cached record, which the commit must validate. Only one thread may use a read set at a
- * time.
+ * The completed and pending reads of one optimistic attempt to execute and commit a batch of jobs
+ * (Redis commands or MULTI blocks). A read fetches a key listing, or a key's record and some of its
+ * parts (numbered sub-records, such as the pages of a collection's B+tree). A speculative read uses
+ * a possibly stale cached record, which the commit must validate. Only one thread may use a read
+ * set at a time.
  *
  * <p>Keys expire by the clock of their Raft group, which every read reports. A key's change
  * revision is that of the last change to its value or expiry.
@@ -384,8 +384,8 @@ final class ReadSet {
   /**
    * Stores the response to the last request. Reads that did not fit into the response stay pending.
    *
-   * @return false if a key that was read again has changed, and that key must be unchanged at
-   *     commit or had its value omitted
+   * @return false if a key has changed since its first read. Only the keys that the commit must
+   *     validate, and those whose value the first read omitted, are compared
    */
   boolean accept(List<CommandResult> results, boolean snapshot) {
     requests++;

@@ -178,8 +178,8 @@ final class SharedCommit implements RetryPolicy {
   }
 
   /**
-   * Returns whether to keep waiting for an in-doubt commit. If one batch wants to wait, all do,
-   * because they commit together.
+   * Returns whether to keep waiting for the outcome of a commit that may have taken effect. If one
+   * batch wants to wait, all are marked as waiting, because they commit together.
    */
   @Override
   public boolean awaitsOutcome() {

@@ -237,7 +237,7 @@ final class WriteBuffer {
           new BatchKey.Version(
               key.current(),
               ttlMillis,
-              true,
+              /* valueChanged= */ true,
               dropped,
               edits,
               version == null ? null : version.copyOf(),

@@ -191,12 +191,14 @@ public final class LargeAttempt {
   private StepRequest request(LargeStep.Builder step, int slot) {
     requireLocks();
     // The last argument says whether the response may be large.
-    return StepRequest.of(Command.newBuilder().setLargeStep(step), slot, false);
+    return StepRequest.of(Command.newBuilder().setLargeStep(step), slot, /* largeAnswer= */ false);
   }
 
   private StepRequest request(Snapshot.Builder read, int slot) {
     requireLocks();
-    return StepRequest.of(read.setOwner(id).setLoose(true), slot, true);
+    // Snapshot is the wire message for a transaction's reads. Naming this attempt as the owner lets
+    // it read the keys that it has locked.
+    return StepRequest.of(read.setOwner(id).setLoose(true), slot, /* largeAnswer= */ true);
   }
 
   private void requireLocks() {
@@ -290,6 +292,7 @@ public final class LargeAttempt {
           throw new AttemptFailure(
               AttemptFailure.Kind.REFUSED, "one of its keys has stayed locked");
         }
+        // Request the locks that were not granted again after a pause.
         result.getWaitingOpsList().forEach(index -> postpone(chunk.get(index)));
         return super.accept(chunk, result);
       }
@@ -371,6 +374,7 @@ public final class LargeAttempt {
     }.send(pages);
   }
 
+  /** Stores each write in its key's intent, as the first phase of the commit. */
   public CompletableFuture<?> prepare(List<Write> writes) {
     return new ProgressSteps<Write>() {
       @Override
@@ -404,7 +408,7 @@ public final class LargeAttempt {
             .setLarge(true)
             .setKeep(Keep.KEEP_OUTCOME)
             .setPart(Part.newBuilder().addAllOps(ops).setLarge(true))
-            .addAllLocks(locks(true));
+            .addAllLocks(locks(/* commits= */ true));
     // A dedicated client session deduplicates retries of the Commit, even after the nodes' lock
     // resolver (a background task that finishes abandoned transactions) has deleted the record of
     // the commit decision. With KEEP_OUTCOME, the session stores the status but not the results.
@@ -415,7 +419,8 @@ public final class LargeAttempt {
             .setClientIdHigh(environment.router().random().nextLong() | 1)
             .setClientIdLow(id.getRandom());
     SingleStep step =
-        new SingleStep(primarySlot(), () -> StepRequest.of(command, primarySlot(), true));
+        new SingleStep(
+            primarySlot(), () -> StepRequest.of(command, primarySlot(), /* largeAnswer= */ true));
     return step.send()
         .whenComplete((_, failure) -> {
           hasCommitted = failure == null;
@@ -460,7 +465,9 @@ public final class LargeAttempt {
             Command.Builder forget =
                 Command.newBuilder().setForget(Forget.newBuilder().addAttempts(id));
             var _ =
-                new SingleStep(primarySlot(), () -> StepRequest.of(forget, primarySlot(), false))
+                new SingleStep(
+                        primarySlot(),
+                        () -> StepRequest.of(forget, primarySlot(), /* largeAnswer= */ false))
                     .send();
           }
           return true;
@@ -479,7 +486,8 @@ public final class LargeAttempt {
       StepRequest step(List<SlotLock> chunk, int slot) {
         Resolve.Builder resolve =
             Resolve.newBuilder().setAttempt(id).addAllLocks(chunk).setMaxRecords(stepRecords);
-        return StepRequest.of(Command.newBuilder().setResolve(resolve), slot, false);
+        return StepRequest.of(
+            Command.newBuilder().setResolve(resolve), slot, /* largeAnswer= */ false);
       }
 
       @Override

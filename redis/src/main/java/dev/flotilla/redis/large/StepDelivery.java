@@ -30,7 +30,10 @@ import org.jspecify.annotations.Nullable;
  * delivery follows failovers and slot migrations.
  */
 abstract class StepDelivery<T> {
-  /** The time without a successful step after which the delivery fails. */
+  /**
+   * The time without a successful step after which the delivery fails. An allowance for the network
+   * latency to distant nodes is added.
+   */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
@@ -65,7 +68,7 @@ abstract class StepDelivery<T> {
 
   /**
    * Builds the request for some items. This method and {@link #accept} may throw {@link
-   * AttemptFailure}.
+   * AttemptFailure}, which ends the current attempt to run the transaction.
    */
   abstract StepRequest step(List<T> items, int slot);
 

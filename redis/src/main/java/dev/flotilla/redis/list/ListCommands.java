@@ -40,7 +40,8 @@ public final class ListCommands {
             -3,
             FIRST,
             "Adds elements at the start.",
-            (context, arguments) -> push(context, arguments, false, true),
+            (context, arguments) ->
+                push(context, arguments, /* atEnd= */ false, /* create= */ true),
             WRITE,
             notifies(KeyEvent.LPUSH),
             DENYOOM,
@@ -50,7 +51,7 @@ public final class ListCommands {
             -3,
             FIRST,
             "Adds elements at the end.",
-            (context, arguments) -> push(context, arguments, true, true),
+            (context, arguments) -> push(context, arguments, /* atEnd= */ true, /* create= */ true),
             WRITE,
             notifies(KeyEvent.RPUSH),
             DENYOOM,
@@ -60,7 +61,8 @@ public final class ListCommands {
             -3,
             FIRST,
             "Adds elements at the start of a list that exists.",
-            (context, arguments) -> push(context, arguments, false, false),
+            (context, arguments) ->
+                push(context, arguments, /* atEnd= */ false, /* create= */ false),
             WRITE,
             notifies(KeyEvent.LPUSH),
             DENYOOM,
@@ -70,7 +72,8 @@ public final class ListCommands {
             -3,
             FIRST,
             "Adds elements at the end of a list that exists.",
-            (context, arguments) -> push(context, arguments, true, false),
+            (context, arguments) ->
+                push(context, arguments, /* atEnd= */ true, /* create= */ false),
             WRITE,
             notifies(KeyEvent.RPUSH),
             DENYOOM,

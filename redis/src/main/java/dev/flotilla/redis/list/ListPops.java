@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Implements the Redis commands that pop or move elements from an end of a list, and their blocking
- * variants.
+ * variants. A blocked command runs again when one of its keys changes. {@code context.block} takes
+ * the reply for a timeout, and the arguments for that next run.
  */
 final class ListPops {
   private static final String LEFT = "LEFT";
@@ -46,7 +47,7 @@ final class ListPops {
             -2,
             FIRST,
             "Removes and returns the first elements.",
-            (context, arguments) -> pop(context, arguments, false),
+            (context, arguments) -> pop(context, arguments, /* fromEnd= */ false),
             WRITE,
             notifies(KeyEvent.LPOP),
             FAST)
@@ -55,7 +56,7 @@ final class ListPops {
             -2,
             FIRST,
             "Removes and returns the last elements.",
-            (context, arguments) -> pop(context, arguments, true),
+            (context, arguments) -> pop(context, arguments, /* fromEnd= */ true),
             WRITE,
             notifies(KeyEvent.RPOP),
             FAST)
@@ -64,7 +65,7 @@ final class ListPops {
             -3,
             ALL_BUT_LAST,
             "Blocks until a list is non-empty, and pops its first element.",
-            (context, arguments) -> blockingPop(context, arguments, false),
+            (context, arguments) -> blockingPop(context, arguments, /* fromEnd= */ false),
             WRITE,
             notifies(KeyEvent.LPOP),
             new CommandTrait.WaitsFor(KeyType.LIST))
@@ -73,7 +74,7 @@ final class ListPops {
             -3,
             ALL_BUT_LAST,
             "Blocks until a list is non-empty, and pops its last element.",
-            (context, arguments) -> blockingPop(context, arguments, true),
+            (context, arguments) -> blockingPop(context, arguments, /* fromEnd= */ true),
             WRITE,
             notifies(KeyEvent.RPOP),
             new CommandTrait.WaitsFor(KeyType.LIST))
@@ -134,7 +135,7 @@ final class ListPops {
 
   /** Whether a move pops from, and pushes to, the tail (RIGHT) rather than the head (LEFT). */
   private record Ends(boolean fromEnd, boolean toEnd) {
-    static final Ends RIGHT_TO_LEFT = new Ends(true, false);
+    static final Ends RIGHT_TO_LEFT = new Ends(/* fromEnd= */ true, /* toEnd= */ false);
 
     static Ends parse(List<ByteString> arguments) {
       // isSecondKeyword() is false for LEFT and true for RIGHT, and rejects any other argument.

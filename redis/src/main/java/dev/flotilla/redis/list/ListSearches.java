@@ -71,7 +71,8 @@ final class ListSearches {
     if (!list.exists()) {
       return Reply.ZERO;
     }
-    List<Long> pivot = new Search(context.limits(), arguments.get(3), 0, 1).run(list, ALL, false);
+    List<Long> pivot =
+        new Search(context.limits(), arguments.get(3), 0, 1).run(list, ALL, /* backwards= */ false);
     if (pivot.isEmpty()) {
       return Reply.integer(-1);
     }

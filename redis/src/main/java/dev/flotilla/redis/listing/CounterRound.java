@@ -61,10 +61,15 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
   static CompletableFuture<EpochRound.Result<KvAnswer>> run(
       KvService router, RouterEnvironment environment, CountKeyspace query) {
     CounterRound round = new CounterRound(router, environment, query);
+    // EpochRound calls send() for each group, and again until isValidAt() or isFailure() holds for
+    // the response.
     return EpochRound.start(router::layout, environment.timer(), round).result();
   }
 
-  /** Returns the counts of all groups, with one element for each database of each group. */
+  /**
+   * Returns the counts of all groups, with one element for each of Redis's numbered databases in
+   * each group.
+   */
   static Stream<DatabaseCount> countsOf(EpochRound.Result<KvAnswer> result) {
     return result.answers().values().stream()
         .flatMap(answer -> ((KvAnswer.KeyCounts) answer).count().getDatabasesList().stream());

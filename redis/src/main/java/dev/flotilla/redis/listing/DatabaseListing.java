@@ -185,9 +185,15 @@ public final class DatabaseListing {
   private final KvService router;
 
   private final RouterEnvironment environment;
+
+  /** Merges the groups' keys into ordered pages. */
   private final MergingScan scan;
+
   private final RangeDelete deletes;
+
+  /** Maps each numeric SCAN cursor to the key at which its scan resumes. */
   private final ScanCursors cursors;
+
   private final Executor loop;
 
   public DatabaseListing(KvService router, RouterEnvironment environment, Executor loop) {
@@ -304,7 +310,7 @@ public final class DatabaseListing {
       KvRequest.Scan request =
           query.type == null
               ? KvRequest.Scan.names(rest, keys)
-              : new KvRequest.Scan(rest, keys, false);
+              : new KvRequest.Scan(rest, keys, /* withValues= */ false);
       long skipNanos = query.returnsCursor() ? MAX_SKIP_NANOS : Long.MAX_VALUE;
       then(
           scan.page(request.withInfix(infix), options(retryPolicy), skipNanos),

@@ -52,6 +52,10 @@ public final class FunctionCommands {
     FLUSH
   }
 
+  /**
+   * Compiles libraries and caches the results. A {@link FunctionCatalog} is one command's view of
+   * their stored sources.
+   */
   private final FunctionLibraries libraries = new FunctionLibraries();
 
   private FunctionCommands() {}
@@ -70,7 +74,7 @@ public final class FunctionCommands {
             -3,
             KeyPositions.numkeys(2),
             "Runs a function atomically.",
-            (context, arguments) -> functions.call(context, arguments, false),
+            (context, arguments) -> functions.call(context, arguments, /* readOnly= */ false),
             NOSCRIPT,
             STALE,
             RUNS_SCRIPT,
@@ -81,7 +85,7 @@ public final class FunctionCommands {
             -3,
             KeyPositions.numkeys(2),
             "Runs a function that has the flag `no-writes`.",
-            (context, arguments) -> functions.call(context, arguments, true),
+            (context, arguments) -> functions.call(context, arguments, /* readOnly= */ true),
             READONLY,
             NOSCRIPT,
             STALE,

@@ -56,7 +56,7 @@ public final class FunctionLibraries {
     store(
         FunctionCatalog.open(view, key),
         List.of(source),
-        false,
+        /* isOnShortTaskThread= */ false,
         RedisRelease.atLevel(Levels.NEWEST));
     return source.name();
   }
@@ -89,6 +89,7 @@ public final class FunctionLibraries {
           new Library(
               source.name(),
               source.text(),
+              // Run the library's top-level code, to learn which functions it registers.
               getOrCompile(source.text()).functions(isOnShortTaskThread, release)));
     }
     catalog.save();

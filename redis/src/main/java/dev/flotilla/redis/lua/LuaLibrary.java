@@ -69,6 +69,7 @@ record LuaLibrary(ByteString source, LuaCode code) {
     return functions;
   }
 
+  /** Runs the named function, which reaches the database through {@code host}. */
   Reply call(String name, List<ByteString> keys, List<ByteString> args, ScriptHost host) {
     return LuaScript.runWithLimits(
         name, host, () -> ScriptRun.runFunction(code, name, keys, args, host));

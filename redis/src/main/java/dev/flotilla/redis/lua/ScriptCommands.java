@@ -53,7 +53,7 @@ public final class ScriptCommands {
             -3,
             keys,
             "Runs a Lua script atomically.",
-            (context, arguments) -> scripts.eval(context, arguments, false),
+            (context, arguments) -> scripts.eval(context, arguments, /* readOnly= */ false),
             NOSCRIPT,
             STALE,
             RUNS_SCRIPT,
@@ -63,7 +63,7 @@ public final class ScriptCommands {
             -3,
             keys,
             "Runs a Lua script that may not write.",
-            (context, arguments) -> scripts.eval(context, arguments, true),
+            (context, arguments) -> scripts.eval(context, arguments, /* readOnly= */ true),
             READONLY,
             NOSCRIPT,
             STALE,
@@ -73,7 +73,7 @@ public final class ScriptCommands {
             -3,
             keys,
             "Runs a stored script atomically.",
-            (context, arguments) -> scripts.evalSha(context, arguments, false),
+            (context, arguments) -> scripts.evalSha(context, arguments, /* readOnly= */ false),
             NOSCRIPT,
             STALE,
             RUNS_SCRIPT,
@@ -83,7 +83,7 @@ public final class ScriptCommands {
             -3,
             keys,
             "Runs a stored script that may not write.",
-            (context, arguments) -> scripts.evalSha(context, arguments, true),
+            (context, arguments) -> scripts.evalSha(context, arguments, /* readOnly= */ true),
             READONLY,
             NOSCRIPT,
             STALE,
@@ -125,6 +125,7 @@ public final class ScriptCommands {
 
   private Reply eval(CommandContext context, List<ByteString> arguments, boolean readOnly) {
     int keys = keyCount(arguments, Errors.NOT_AN_INTEGER);
+    // prepareEval() compiles the script, and stores it for EVALSHA.
     return run(store.prepareEval(context, arguments.get(1)), context, arguments, keys, readOnly);
   }
 
@@ -148,6 +149,7 @@ public final class ScriptCommands {
       return WRITE_FLAG_ERROR;
     }
     if (script.shebang().allowsOom()) {
+      // A full disk is Flotilla's equivalent of Redis running out of memory.
       context.allowOnFullDisk();
     }
     return script.run(

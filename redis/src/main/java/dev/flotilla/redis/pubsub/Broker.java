@@ -15,14 +15,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The pub/sub broker of one balancer, which connects local subscribers to the feeds of published
- * messages and keyspace notifications. The broker is confined to the engine loop (the one event
- * loop that owns the state shared by all Redis connections).
+ * messages and keyspace notifications. Publishing writes the message to a stored key, and a feed
+ * watches such writes. The broker is confined to the engine loop (the one event loop that owns the
+ * state shared by all Redis connections).
  */
 public final class Broker {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(3);
 
   final Subscriptions subscriptions;
+
+  /** The SUBSCRIBE and UNSUBSCRIBE commands that have not been confirmed to their clients yet. */
   private final UnconfirmedChanges pending = new UnconfirmedChanges();
+
   final TaskLoop loop;
   private final MessageFeed messages;
 
@@ -34,7 +38,10 @@ public final class Broker {
    */
   final long maxSubscriptionBytes;
 
+  /** The cluster-wide {@code notify-keyspace-events} setting. */
   private final NotificationSetting notifications;
+
+  /** The feed of keyspace notifications. */
   private final KeyEvents keyEvents;
 
   /**
@@ -49,8 +56,9 @@ public final class Broker {
     this.maxSubscriptionBytes = Math.max(64 << 20, subscriptionBytes);
     this.loop = loop;
     this.subscriptions = new Subscriptions(router, loop);
-    this.messages = new MessageFeed(router, watches, loop, subscriptions, false);
-    this.shardedMessages = new MessageFeed(router, watches, loop, subscriptions, true);
+    this.messages = new MessageFeed(router, watches, loop, subscriptions, /* isSharded= */ false);
+    this.shardedMessages =
+        new MessageFeed(router, watches, loop, subscriptions, /* isSharded= */ true);
     this.notifications = new NotificationSetting(router, loop);
     this.keyEvents = new KeyEvents(watches, loop, keys, subscriptions, notifications);
   }
@@ -116,7 +124,7 @@ public final class Broker {
 
   private void runWithTimeout(Consumer<OneShotCallback> step, Consumer<Boolean> callback) {
     OneShotCallback outcome = new OneShotCallback(callback);
-    loop.after(TIMEOUT_NANOS, () -> outcome.complete(false));
+    loop.after(TIMEOUT_NANOS, () -> outcome.complete(/* success= */ false));
     step.accept(outcome);
   }
 }

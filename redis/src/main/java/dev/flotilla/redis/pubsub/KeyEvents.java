@@ -42,7 +42,9 @@ final class KeyEvents implements OnDemandWatch.Listener {
   private static final List<DatabaseChannels> DATABASES =
       IntStream.range(0, CommandContext.DATABASES).mapToObj(DatabaseChannels::of).toList();
 
+  /** Delivers a message to those subscribers of a channel who may read the given key. */
   private final Subscriptions subscriptions;
+
   private final NotificationSetting setting;
   private final OnDemandWatch watch;
   private List<OneShotCallback> waiting = new ArrayList<>();
@@ -117,7 +119,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
   public void onLive() {
     List<OneShotCallback> callbacks = waiting;
     waiting = new ArrayList<>();
-    callbacks.forEach(done -> done.complete(true));
+    callbacks.forEach(done -> done.complete(/* success= */ true));
   }
 
   @Override
@@ -187,7 +189,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
   @Override
   public void onInterrupted() {
     // With false, the subscribers of sharded channels are left out.
-    for (Subscriber subscriber : subscriptions.all(false)) {
+    for (Subscriber subscriber : subscriptions.all(/* isSharded= */ false)) {
       if (subscriber.topics().stream().anyMatch(KeyEvents::canMatch)) {
         subscriber.disconnectForMissedMessages();
       }

@@ -36,6 +36,12 @@ final class MessageFeed implements OnDemandWatch.Listener {
   private final TaskLoop loop;
   private final Subscriptions subscriptions;
   private final boolean isSharded;
+
+  /**
+   * The watch on the logs' keys, which is opened when needed. It is live once established in all
+   * groups. After an interruption it may lose events until it is live again, and meanwhile ticks
+   * once per second.
+   */
   private final OnDemandWatch watch;
 
   /** The callers of {@link #catchUp} that are waiting for the next read of the heads. */
@@ -95,7 +101,7 @@ final class MessageFeed implements OnDemandWatch.Listener {
         .entrySet()
         .removeIf(target -> deliveredRevision(target.getKey()) >= target.getValue());
     if (targetRevisions.isEmpty()) {
-      finish(true);
+      finish(/* caughtUp= */ true);
     }
     if (!reading && !queued.isEmpty() && active.stream().allMatch(Waiter::isDone)) {
       active = queued;
@@ -132,7 +138,7 @@ final class MessageFeed implements OnDemandWatch.Listener {
                   .merge(heads.get(i), read.results().get(i).getRevision(), Math::max);
             }
           } else {
-            finish(false);
+            finish(/* caughtUp= */ false);
           }
           advance();
         });

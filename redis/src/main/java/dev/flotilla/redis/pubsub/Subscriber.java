@@ -223,7 +223,7 @@ public final class Subscriber {
   private void catchUp(List<Topic> changing, boolean withKeyEvents, Consumer<Boolean> callback) {
     if (changing.getFirst().isSharded()) {
       // no shared read: each slot stores its own messages
-      broker.catchUp(changing, false, callback);
+      broker.catchUp(changing, /* withKeyEvents= */ false, callback);
       return;
     }
     if (runningNumber <= caughtUpThrough && !withKeyEvents) {
@@ -273,7 +273,9 @@ public final class Subscriber {
       onReply.accept(confirm(commandName, requested, _ -> {}));
     } else {
       catchUp(
-          subscribed, false, _ -> onReply.accept(confirm(commandName, requested, this::remove)));
+          subscribed,
+          /* withKeyEvents= */ false,
+          _ -> onReply.accept(confirm(commandName, requested, this::remove)));
     }
   }
 

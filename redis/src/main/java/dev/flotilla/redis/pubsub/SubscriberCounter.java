@@ -129,7 +129,9 @@ public final class SubscriberCounter {
       reading = done;
       loop.whenDone(
           scan.page(
-              new KvRequest.Scan(KeyInterval.ofPrefix(PREFIX), MAX_BALANCERS, true), CALL_OPTIONS),
+              new KvRequest.Scan(
+                  KeyInterval.ofPrefix(PREFIX), MAX_BALANCERS, /* withValues= */ true),
+              CALL_OPTIONS),
           (answer, _) -> {
             onScanned(answer);
             done.complete(true);

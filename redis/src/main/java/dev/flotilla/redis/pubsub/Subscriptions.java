@@ -49,7 +49,12 @@ final class Subscriptions implements Channels {
    */
   final SubscriberCounter counter;
 
+  /** The estimated memory of all subscriptions. */
   private long bytes;
+
+  /**
+   * The number of subscriptions whose topic (channel or pattern) can match a keyspace notification.
+   */
   private int keyEventSubscriptions;
 
   Subscriptions(KvService router, TaskLoop loop) {

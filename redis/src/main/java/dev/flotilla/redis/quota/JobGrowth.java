@@ -34,7 +34,7 @@ import org.jspecify.annotations.Nullable;
  * a little data per element, for the worker's bookkeeping.
  */
 public final class JobGrowth {
-  /** The command groups that remove whole keys rather than elements. */
+  /** The categories in Redis's manual whose commands remove whole keys rather than elements. */
   private static final Set<CommandGroup> WHOLE_KEY_GROUPS =
       EnumSet.of(CommandGroup.GENERIC, CommandGroup.STRING, CommandGroup.SERVER);
 

@@ -86,6 +86,7 @@ public final class DumpCommands {
       return Reply.NULL;
     }
     context.chargeWork(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
+    // Load all elements, and the header: a stream's metadata, such as its last ID.
     WholeValue whole = WholeValue.read(context, key, item);
     if (context.limits().isLarge() && item.type() != KeyType.STRING) {
       // A large command (one that exceeded the normal size limits and is rerun with higher ones)

@@ -99,7 +99,7 @@ public final class ReadPath {
 
     Reads(List<Invocation> commands, int database, Listener listener) {
       // True requests an atomic read, which sees all groups at the same instant.
-      super(keysOf(commands), true);
+      super(keysOf(commands), /* atomic= */ true);
       this.commands = commands;
       this.database = database;
       this.listener = listener;
@@ -139,6 +139,7 @@ public final class ReadPath {
         present += record(i).isPresent() ? 1 : 0;
         replies.add(record(i).isPresent() ? Reply.bulk(record(i).value()) : Reply.NULL);
       }
+      // Count Redis's keyspace hits and misses.
       events.recordLookups(present, commands.size() - present);
       return replies;
     }

@@ -349,14 +349,17 @@ public final class RespDecoder {
           "ERR a command may have at most "
               + MAX_ARGUMENT_BYTES
               + " bytes in one argument, and limits.value-bytes in a value";
-      return oversized(error, received, true);
+      return oversized(error, received, /* argumentTooLong= */ true);
     }
     // Reject the command only after its name and key have arrived, so that the balancer can show
     // operators which command and key exceeded the limit.
     long bytes =
         (long) argumentsHeapBytes + bulkLength + (long) ARGUMENT_OVERHEAD_BYTES * argumentsLeft;
     return bytes > availableBytes && received.size() >= 2
-        ? oversized(limits.tooManyBytes("a command or MULTI may have"), received, false)
+        ? oversized(
+            limits.tooManyBytes("a command or MULTI may have"),
+            received,
+            /* argumentTooLong= */ false)
         : null;
   }
 

@@ -19,10 +19,10 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Drives one blocking command, such as BLPOP. The command alternates between running as a {@link
- * Job} in a lane (a queue of commands that share keys and run as one batch) and being parked in the
- * wait queues of its keys. This class is confined to the engine loop, the event loop that owns
- * lanes and wait queues.
+ * Drives one blocking command, such as BLPOP. The command alternates between running and being
+ * parked in the wait queues of its keys. Each run is a {@link Job} in a lane, a queue of commands
+ * that share keys and run as one batch. This class is confined to the engine loop, the event loop
+ * that owns lanes and wait queues.
  *
  * <p>A command that will probably block first runs as a <i>probe</i>: a read-only job that the
  * balancer's read cache can usually serve, and that shares no lane with the writers of its keys.
@@ -137,7 +137,7 @@ final class BlockingJob implements Waiter.Command {
     if (existing != null && existing.emptyResult != null && !unblocked) {
       popGroup = existing;
       // False records that this pop has not read its keys; see isConfirmed().
-      existing.add(park(existing.emptyResult), false);
+      existing.add(park(existing.emptyResult), /* hasRead= */ false);
       return;
     }
     this.signature = signature;
@@ -145,7 +145,7 @@ final class BlockingJob implements Waiter.Command {
     List<Runnable> existingProbeWaiters =
         sharesProbe ? idle.probeWaiters.putIfAbsent(signature, probeWaiters) : null;
     if (existingProbeWaiters != null) {
-      existingProbeWaiters.add(() -> joinOrRun(signature, false));
+      existingProbeWaiters.add(() -> joinOrRun(signature, /* sharesProbe= */ false));
       return;
     }
     submitToLane(result -> {
@@ -161,13 +161,15 @@ final class BlockingJob implements Waiter.Command {
   private void submitToLane(Consumer<JobResult> next) {
     // The permissions may have changed during the wait.
     Invocation call =
-        new Invocation(command.spec(), arguments, permissions.get(), command.keys(), false, null);
+        new Invocation(
+            command.spec(), arguments, permissions.get(), command.keys(), /* local= */ false, null);
     Job job = new Job(source, List.of(call), database, null, next);
     context.lanes().add(job.blocking(isProbe, hasBlocked), null);
   }
 
   private void onResult(JobResult result) {
     lastResult = result;
+    // What the command has to wait for, or null if this run did not block.
     JobResult.Blocked unserved = result.blocked();
     long now = context.environment().nanoTime();
     boolean refused = result.outcome().isTransientFailure();
@@ -184,6 +186,8 @@ final class BlockingJob implements Waiter.Command {
     } else if (unserved == null) {
       complete(result.reply());
     } else if (waiter != null) {
+      // The command was woken, but its keys are empty. It stays parked unless its timeout has
+      // passed.
       waiter.foundNothing();
     } else {
       arguments = unserved.retryArguments();
@@ -194,7 +198,7 @@ final class BlockingJob implements Waiter.Command {
       if (shared != null && unserved.condition().keys().equals(command.keys())) {
         popGroup = context.idlePops().getOrCreate(shared, command, database);
         popGroup.emptyResult = result;
-        popGroup.add(parked, true);
+        popGroup.add(parked, /* hasRead= */ true);
       }
       // A key may have been written between the command's read and its parking.
       context.waiters().wakeIfChanged(parked);

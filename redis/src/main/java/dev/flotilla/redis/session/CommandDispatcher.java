@@ -32,12 +32,17 @@ import org.jspecify.annotations.Nullable;
 /**
  * Routes each started command of one connection to where it runs, and records its reply in the
  * {@link CommandQueue}. Reads go to this event loop's cache, and a single SET with no option but EX
- * or PX goes directly to its group's leader. Everything else is sent as a {@link Job} to the engine
- * loop, the event loop that owns the lanes (queues of commands that share keys and run as one
- * batch).
+ * or PX goes directly to its group's leader. Everything else is sent as a {@link Job} (one command
+ * or a whole MULTI block) to the engine loop, the event loop that owns the lanes (queues of
+ * commands that share keys and run as one batch).
  */
 final class CommandDispatcher {
+  /**
+   * The services that this event loop's connections share. Its {@code link()} passes tasks to the
+   * engine loop, and results back.
+   */
   private final SessionContext context;
+
   private final SessionConnection connection;
   private final Supplier<KeyPermissions> permissions;
 
@@ -110,8 +115,8 @@ final class CommandDispatcher {
           database = Arguments.database(command.arguments.get(1));
           queue.complete(command, Reply.OK);
         }
-        case FLUSH_DATABASE -> flush(command, spec, false);
-        case FLUSH_ALL_DATABASES -> flush(command, spec, true);
+        case FLUSH_DATABASE -> flush(command, spec, /* allDatabases= */ false);
+        case FLUSH_ALL_DATABASES -> flush(command, spec, /* allDatabases= */ true);
         default -> run(command, invocation(command, spec), mayBypassLanes);
       }
     } catch (CommandError e) {
@@ -125,7 +130,7 @@ final class CommandDispatcher {
 
   private void checkMassDeletion(CommandSpec spec) {
     if (spec.has(CommandFlag.MASS_DELETION) && !permissions.get().mayMassDelete()) {
-      connection.onDenied(RedisKeys.prefix(database()), true);
+      connection.onDenied(RedisKeys.prefix(database()), /* write= */ true);
       throw new CommandError(EngineErrors.massDeletionDenied(spec.name()));
     }
   }
@@ -147,9 +152,13 @@ final class CommandDispatcher {
     Consumer<JobResult> onResult =
         result -> {
           if (!call.spec().needsCluster() && result.outcome().isTransientFailure()) {
-            run(command, call, false); // retry: a PING must not fail just because its batch did
+            run(
+                command,
+                call,
+                /* mayBypassLanes= */ false); // retry: a PING must not fail just because its batch
+            // did
           } else {
-            complete(command, result, result.reply(), false);
+            complete(command, result, result.reply(), /* sentAlone= */ false);
           }
         };
     if (call.spec().has(CommandFlag.BLOCKING)) {
@@ -168,6 +177,8 @@ final class CommandDispatcher {
   private void send(PendingCommand command, Job job) {
     CommandSpec spec = Objects.requireNonNull(command.spec);
     if (spec.needsCluster()) {
+      // Tells the lanes the job's place in the client's pipeline, so that they skip it if an
+      // earlier command has failed transiently.
       job.inPipeline(queue.pipeline.firstCommand, command.number);
     }
     // The broker is the balancer's Pub/Sub component. It makes PUBLISH wait for unfinished
@@ -232,7 +243,7 @@ final class CommandDispatcher {
     for (int number : Arguments.flushedDatabases(allDatabases, command.arguments, database)) {
       KeyInterval range = KeyInterval.ofPrefix(RedisKeys.prefix(number));
       if (!permissions.get().mayWrite(range)) {
-        connection.onDenied(range.start(), true);
+        connection.onDenied(range.start(), /* write= */ true);
         throw new CommandError(EngineErrors.NO_PERMISSION);
       }
       ranges.add(range);
@@ -254,6 +265,7 @@ final class CommandDispatcher {
   private void block(PendingCommand command, Invocation call) {
     Runnable onBlocked =
         () -> {
+          // Counts the connection as blocked, unless too many connections already are.
           if (!queue.block()) {
             unblock(BlockingJob.TOO_MANY_BLOCKED);
           }
@@ -262,7 +274,7 @@ final class CommandDispatcher {
         (result, reply) -> {
           blocking = null;
           expectsToBlock = queue.isBlocked();
-          complete(command, result, reply, true);
+          complete(command, result, reply, /* sentAlone= */ true);
         };
     BlockingJob job =
         new BlockingJob(context, source, permissions, call, database, onBlocked, onReply);
@@ -297,7 +309,7 @@ final class CommandDispatcher {
           if (result.reply() instanceof Reply.Failure) {
             multi.recordFailure(call.spec());
           }
-          complete(command, result, result.reply(), false);
+          complete(command, result, result.reply(), /* sentAlone= */ false);
         };
     send(command, job(call, onResult));
   }
@@ -337,7 +349,7 @@ final class CommandDispatcher {
             database = result.database();
             completeAsync(command, LocalReplies.fill(calls, replies, this::runLocal));
           } else {
-            complete(command, result, result.reply(), true);
+            complete(command, result, result.reply(), /* sentAlone= */ true);
           }
         };
     send(
@@ -431,7 +443,11 @@ final class CommandDispatcher {
     public void onCacheMiss() {
       for (int i = 0; i < commands.size() && !source.isClosed(); i++) {
         PendingCommand read = commands.get(i);
-        Job job = job(calls.get(i), result -> complete(read, result, result.reply(), false));
+        Job job =
+            job(
+                calls.get(i),
+                result -> complete(read, result, result.reply(), /* sentAlone= */ false));
+        // Flags the job, so that its batch does not try the cache again.
         send(read, job.afterCacheMiss());
       }
     }

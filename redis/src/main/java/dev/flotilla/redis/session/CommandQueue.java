@@ -110,8 +110,8 @@ final class CommandQueue {
   }
 
   /**
-   * Counts the connection as blocked until its next reply. Returns false if too many connections
-   * are blocked.
+   * Counts the connection as blocked, as by BLPOP, until its next reply. Returns false if too many
+   * connections are blocked.
    */
   boolean block() {
     headIsBlocked = headIsBlocked || (head != null && connection.beginWaiting());

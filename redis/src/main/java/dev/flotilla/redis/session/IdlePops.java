@@ -125,7 +125,7 @@ public final class IdlePops {
       // probe belongs to no connection, so it gets a new one.
       Job probe = new Job(new JobSource(), List.of(command), database, null, onResult);
       // The arguments of blocking() mark the job as a probe that has not blocked before.
-      lanes.add(probe.blocking(true, false), null);
+      lanes.add(probe.blocking(/* probe= */ true, /* blockedBefore= */ false), null);
     }
   }
 

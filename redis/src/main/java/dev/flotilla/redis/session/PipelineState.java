@@ -60,8 +60,9 @@ final class PipelineState {
   }
 
   /**
-   * Returns whether the command must be refused with the rest of its pipeline. Subscription changes
-   * are exempt, because they modify no data and the client needs their confirmation.
+   * Returns whether the command must be refused with the rest of its pipeline. Commands that the
+   * balancer answers without the nodes are exempt. So are subscription changes, because they modify
+   * no data and the client needs their confirmation.
    */
   boolean mustRefuse(CommandSpec command) {
     return refused && command.needsCluster() && !command.sessionHandling().changesSubscriptions();

@@ -21,7 +21,10 @@ final class PushChannel implements Subscriber.Connection {
   private final LoopLink link;
 
   private final SessionConnection connection;
+
+  /** The connection's commands whose replies have not been sent yet. */
   private final CommandQueue queue;
+
   private final Supplier<KeyPermissions> permissions;
   private final AtomicLong bytesInMailbox = new AtomicLong();
 
@@ -90,7 +93,7 @@ final class PushChannel implements Subscriber.Connection {
   /** Reports that the client lacked permission to read a key. */
   @Override
   public void onDenied(ByteString key) {
-    send(() -> connection.onDenied(key, false));
+    send(() -> connection.onDenied(key, /* write= */ false));
   }
 
   /**

@@ -122,6 +122,10 @@ public final class RedisSession {
     return queue.pipeline.isRefused() && continuesPipeline();
   }
 
+  /**
+   * Returns whether the next command belongs to the current pipeline: the commands that the client
+   * sent before it could have read a reply.
+   */
   private boolean continuesPipeline() {
     return queue.size() > 0
         || connection.continuesPipeline()
@@ -228,6 +232,7 @@ public final class RedisSession {
     tracking.registerCompleted(queue);
     PendingCommand completed = queue.poll();
     if (completed != null) {
+      // Later stale reads must see everything that this reply reflects.
       dispatcher.recordReply(completed);
       connection.reply(completed);
     }
@@ -257,6 +262,7 @@ public final class RedisSession {
     return true;
   }
 
+  /** Completes a command without executing it, and makes an open MULTI fail. */
   private void reject(PendingCommand command, @Nullable CommandSpec spec, Reply reply) {
     queue.complete(command, multi.reject(spec, reply), CommandOutcome.ofUnexecuted(reply));
   }
@@ -278,6 +284,7 @@ public final class RedisSession {
         || (barrier && !queue.mayStartAsBarrier(command))) {
       return false;
     }
+    // admit() applies admission control, and returns null or the error to reply with.
     Reply refusal =
         queue.pipeline.mustRefuse(spec)
             ? EngineErrors.PIPELINE_REFUSED
@@ -295,6 +302,7 @@ public final class RedisSession {
       refusal = PubSubCommands.replyWhileSubscribed(spec, command.arguments);
     }
     if (refusal != null) {
+      // A failed WATCH makes the next EXEC fail.
       multi.recordFailure(spec);
       reject(command, spec, refusal);
     } else if (cached) {
@@ -309,6 +317,8 @@ public final class RedisSession {
       // The last argument lets the connection's only command bypass batching.
       dispatcher.start(command, spec, queue.size() == 1 && tracking.mode() == null);
     }
+    // Prepare to track the command's reads. The last argument keeps a preceding CLIENT CACHING in
+    // effect.
     tracking.onStarted(command, spec, local || multi.isOpen());
     return true;
   }
@@ -316,8 +326,8 @@ public final class RedisSession {
   /**
    * Withholds a transient error from a blocking command, a MULTI or a subscription change, because
    * it would make task queue workers exit and subscribers stop listening. The command is retried
-   * for a limited time, after which a subscriber is disconnected. Returns whether the error is
-   * withheld.
+   * until {@code tryPause} reports that its time is used up, after which a subscriber is
+   * disconnected. Returns whether the error is withheld.
    */
   private boolean trySuppressError(PendingCommand command, CommandSpec spec, Reply error) {
     if (!EngineErrors.isTransient(error) || queue.pipeline.mustRefuse(spec)) {

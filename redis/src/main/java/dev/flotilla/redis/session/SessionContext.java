@@ -23,8 +23,10 @@ import java.util.function.Supplier;
  * state shared by all connections), so sessions reach them only by messages through {@code link}.
  *
  * @param maxValueBytes supplies the cluster's limit on the size of a value
+ * @param inputLimits the limits on the bytes and keys of one command or MULTI
  * @param largeMemory the balancer-wide memory budget for large commands and replies
  * @param events the metrics listener
+ * @param environment the clocks, randomness and threads
  * @param reads serves read-only commands from this event loop's cache
  * @param directSets sends SET commands that have no option but EX or PX to their groups' leaders,
  *     bypassing the lanes

@@ -46,8 +46,9 @@ final class SessionSubscriptions {
           Subscriber.Counts newCounts = target.subscriber.counts();
           target.channel.send(() -> confirm(command, reply, newCounts));
         };
-    // A connection numbers its commands in order. Pass the number of this command and that of the
-    // last one received.
+    // A connection numbers its commands in order. A subscription change may first wait for the
+    // messages published before it. Given the number of the last command received, pipelined
+    // changes can share one such wait.
     var change =
         new Subscriber.Change(spec, command.arguments, command.number, queue.lastNumber(), onReply);
     context.link().toEngine().execute(() -> target.subscriber.submit(change));
@@ -55,7 +56,8 @@ final class SessionSubscriptions {
 
   private void confirm(PendingCommand command, Reply reply, Subscriber.Counts newCounts) {
     counts = newCounts;
-    // A subscription change executes nothing on keys, so its reply alone determines its outcome.
+    // The outcome says whether a command took effect and may be retried. A subscription change
+    // executes nothing on keys, so its reply alone determines that.
     queue.complete(command, reply, CommandOutcome.ofUnexecuted(reply));
   }
 

@@ -53,14 +53,20 @@ public final class SessionTracking implements InvalidationInbox {
   private final SessionConnection connection;
 
   /**
-   * The connection's state that is shared with the engine loop, which executes its commands as
-   * jobs.
+   * The connection's state that is shared with the engine loop. The connection is a source of jobs:
+   * the commands and MULTI blocks that the engine loop executes.
    */
   private final JobSource source;
 
   private final PushChannel channel;
   private final BooleanSupplier isSubscriber;
+
+  /**
+   * The engine loop's record of the keys that this client may have cached, or null if tracking is
+   * off.
+   */
   private @Nullable Tracker tracker;
+
   private @Nullable TrackingMode mode;
   private Tracker.@Nullable Redirect redirect;
   private boolean cachingOverride;
@@ -108,14 +114,14 @@ public final class SessionTracking implements InvalidationInbox {
     return context.callOnEngine(() -> {
       activeTracker.start(newMode, newRedirect);
       // The origin tag marks this connection's own writes, so that NOLOOP can skip them.
-      source.setTracking(true, activeTracker.originTag());
+      source.setTracking(/* enabled= */ true, activeTracker.originTag());
       return context.trackedKeys().awaitWatch();
     });
   }
 
   public void turnOff() {
     if (tracker != null) {
-      context.link().toEngine().execute(() -> source.setTracking(false, 0));
+      context.link().toEngine().execute(() -> source.setTracking(/* enabled= */ false, 0));
       context.link().toEngine().executeAndFlush(tracker::close);
     }
     tracker = null;
@@ -196,6 +202,7 @@ public final class SessionTracking implements InvalidationInbox {
           if (reads.clock == UNTRACKED) {
             activeTracker.invalidateAll();
           } else {
+            // Starts tracking the keys that the command read, and invalidates those that it wrote.
             activeTracker.onReply(reads.clock, shouldTrack ? read : Map.of(), changed);
           }
         };

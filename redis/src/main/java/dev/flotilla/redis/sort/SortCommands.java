@@ -31,7 +31,7 @@ public final class SortCommands {
             new KeyPositions.FirstAndStoreOption(
                 2, List.of("STORE"), SortCommands::optionArgumentCount),
             "Returns or stores the sorted elements of a list, a set or a sorted set.",
-            (context, arguments) -> Sorting.run(context, arguments, true),
+            (context, arguments) -> Sorting.run(context, arguments, /* mayStore= */ true),
             WRITE,
             notifies(KeyEvent.SORTSTORE),
             DENYOOM)
@@ -40,7 +40,7 @@ public final class SortCommands {
             -2,
             new KeyPositions.FirstAndStoreOption(2, List.of(), SortCommands::optionArgumentCount),
             "Returns the sorted elements of a list, a set or a sorted set.",
-            (context, arguments) -> Sorting.run(context, arguments, false),
+            (context, arguments) -> Sorting.run(context, arguments, /* mayStore= */ false),
             READONLY);
   }
 

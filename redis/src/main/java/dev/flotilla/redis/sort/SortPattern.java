@@ -60,12 +60,14 @@ final class SortPattern {
         text.substring(0, starIndex).concat(element).concat(text.substring(starIndex + 1, keyEnd));
     if (keyEnd == text.size()) {
       Item item = context.get(key);
+      // knownType() throws if this release does not know the key's type.
       return item != null && item.knownType() == KeyType.STRING ? item.value() : null;
     }
     // Counts the cost of the field lookup towards the limit on the work of one command, which is
     // measured in bytes.
     context.chargeWork(text.size());
-    // Unlike get, peek returns only the key's metadata.
+    // Unlike get, peek returns only the key's metadata. openHash first expires the fields whose TTL
+    // has passed.
     ItemSummary found = context.peek(key);
     return found != null && found.type().requireKnown() == KeyType.HASH
         ? LazyFieldExpiry.openHash(context, key).get(text.substring(keyEnd + 2))

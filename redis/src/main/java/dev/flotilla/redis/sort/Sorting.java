@@ -130,7 +130,7 @@ final class Sorting {
     if (skipSorting) {
       return descending ? elements.reversed() : elements;
     }
-    IndexRange wanted = applyLimit(all, false);
+    IndexRange wanted = applyLimit(all, /* backwards= */ false);
     return sorted(elements).subList((int) wanted.from(), (int) wanted.to()).stream()
         .map(SortItem::element)
         .toList();

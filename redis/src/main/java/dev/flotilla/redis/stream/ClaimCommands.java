@@ -24,8 +24,8 @@ import java.util.List;
  * The XCLAIM and XAUTOCLAIM commands, with which a consumer takes over pending stream entries. A
  * stream's B+tree pages are loaded on demand: an entry on an unloaded page appears absent, and the
  * command is rerun once the page has been fetched. {@link JobLimits} are the memory limits of the
- * running command, and {@code REQUIRED_FEATURE_LEVEL} is the cluster-wide format version that
- * consumer groups need.
+ * running job (the command, or its enclosing MULTI or script), and {@code REQUIRED_FEATURE_LEVEL}
+ * is the cluster-wide format version that consumer groups need.
  */
 final class ClaimCommands {
   private static final long DEFAULT_COUNT = 100;
@@ -136,6 +136,7 @@ final class ClaimCommands {
     // The client's clock may be wrong.
     claim.deliveredAtMillis = time < 0 || time > claim.now ? claim.now : time;
     if (lastId.compareTo(group.group().lastId()) > 0) {
+      // Advance the consumer group's last delivered ID.
       group.setPosition(lastId, group.group().entriesRead());
     }
     Consumer consumer =

@@ -30,6 +30,10 @@ import java.util.List;
 final class ConsumerGroupCommands {
   private ConsumerGroupCommands() {}
 
+  /**
+   * Adds each subcommand with its syntax and arity. As in Redis, an arity of -N means at least N
+   * arguments.
+   */
   static void register(CommandTable.Builder table) {
     table
         .container("XGROUP", "Manages a stream's consumer groups.")
@@ -103,7 +107,7 @@ final class ConsumerGroupCommands {
   }
 
   private static Reply create(CommandContext context, List<ByteString> arguments) {
-    GroupOptions options = GroupOptions.parse(arguments, true);
+    GroupOptions options = GroupOptions.parse(arguments, /* mayCreateStream= */ true);
     TreeStream stream =
         options.createsStream
             ? TreeStream.open(context, arguments.get(2))
@@ -124,7 +128,7 @@ final class ConsumerGroupCommands {
   }
 
   private static Reply setId(CommandContext context, List<ByteString> arguments) {
-    GroupOptions options = GroupOptions.parse(arguments, false);
+    GroupOptions options = GroupOptions.parse(arguments, /* mayCreateStream= */ false);
     OpenConsumerGroup group =
         OpenConsumerGroup.ofSubcommand(openExisting(context, arguments), arguments);
     if (arguments.size() > 7) {
@@ -136,6 +140,7 @@ final class ConsumerGroupCommands {
             // Unlike CREATE, SETID also accepts the bounds - and +. A missing sequence number is 0.
             ? group.header.lastId()
             : StreamIds.parseBound(idArgument, 0);
+    // The position is the group's last delivered id and its count of entries read.
     group.setPosition(id, options.entriesRead);
     group.stream.purgeDestroyedGroupsAndSave();
     return Reply.OK;

@@ -145,6 +145,10 @@ final class EntryDeletions {
     return save(Reply.array(replies));
   }
 
+  /**
+   * Deletes one entry. KEEPREF leaves it in the consumer groups' pending lists, DELREF removes it
+   * from them, and ACKED deletes it only if all groups have acknowledged it.
+   */
   private Reply delete(Id id, Policy policy) {
     if (policy == Policy.ACKED && references().isReferenced(id)) {
       return STILL_REFERENCED;

@@ -44,6 +44,7 @@ final class GroupReads {
         "XREADGROUP GROUP group consumer [COUNT count] [BLOCK milliseconds] [NOACK] STREAMS key"
             + " [key ...] id [id ...]",
         -7,
+        // The keys follow the STREAMS keyword, which is at index 4 or later.
         new KeyPositions.Streams(4),
         "Gives a consumer its group's next entries, or its own pending ones, and may wait.",
         GroupReads::xreadgroup,
@@ -53,7 +54,7 @@ final class GroupReads {
   }
 
   private static Reply xreadgroup(CommandContext context, List<ByteString> arguments) {
-    ReadOptions options = ReadOptions.parse(arguments, true, context.inScript());
+    ReadOptions options = ReadOptions.parse(arguments, /* isGroupRead= */ true, context.inScript());
     ReadOptions.Member member = options.member();
     if (member == null) {
       throw new CommandError("ERR Missing GROUP option for XREADGROUP");

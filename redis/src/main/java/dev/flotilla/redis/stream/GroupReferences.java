@@ -77,7 +77,7 @@ final class GroupReferences {
    *     B+tree page is not loaded yet, in which case the command is rerun
    */
   List<IndexRange> unreferenced(long count, long endRank, long maxSkipped) {
-    long end = Math.min(endRank, stream.countBelow(lastReadByAll, true));
+    long end = Math.min(endRank, stream.countBelow(lastReadByAll, /* orEqual= */ true));
     List<IndexRange> ranges = new ArrayList<>();
     Deque<Id> upcoming = new ArrayDeque<>();
     Id lastSkipped = Id.MIN;
@@ -91,7 +91,8 @@ final class GroupReferences {
                 Math.clamp(3 * skipped, MIN_BATCH_SIZE, MAX_BATCH_SIZE)));
       }
       Id next = upcoming.pollFirst();
-      long gapEnd = next == null ? end : Math.min(end, stream.countBelow(next, false));
+      long gapEnd =
+          next == null ? end : Math.min(end, stream.countBelow(next, /* orEqual= */ false));
       long taken = Math.min(left, gapEnd - rank);
       if (taken > 0 && !stream.hasMissingPages()) {
         ranges.add(IndexRange.between(rank, rank + taken));
@@ -101,7 +102,7 @@ final class GroupReferences {
         break;
       }
       lastSkipped = next;
-      rank = stream.countBelow(next, true);
+      rank = stream.countBelow(next, /* orEqual= */ true);
     }
     return stream.hasMissingPages() ? List.of() : ranges;
   }

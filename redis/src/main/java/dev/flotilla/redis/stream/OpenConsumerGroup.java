@@ -32,7 +32,13 @@ final class OpenConsumerGroup {
   private static final long SEEN_UPDATE_INTERVAL_MILLIS = 10_000;
 
   final TreeStream stream;
+
+  /**
+   * The stream's metadata. Its {@code entriesUpTo} counts the entries ever added up to an ID, or
+   * returns {@code UNKNOWN} if that cannot be determined.
+   */
   final StreamHeader header;
+
   final GroupConsumers consumers;
   final PendingEntries pending;
 
@@ -110,7 +116,7 @@ final class OpenConsumerGroup {
   void advancePast(List<TreeStream.Item> entries) {
     long read = group.entriesRead();
     Id last = group.lastId();
-    if (header.entriesAdded() != 0 && stream.countBelow(last, true) == 0) {
+    if (header.entriesAdded() != 0 && stream.countBelow(last, /* orEqual= */ true) == 0) {
       // No entry up to the last delivered ID remains, so trimming may have removed entries that
       // were never delivered to the group.
       read = StreamGroups.UNKNOWN;

@@ -32,6 +32,7 @@ record ReadOptions(
     Member member = null;
     boolean noAck = false;
     Options options = new Options(arguments, 1);
+    // take() consumes a keyword if it is next, and at least the given number of arguments follow.
     while (!options.take("STREAMS", 1)) {
       if (options.take("BLOCK", 1)) {
         if (inScript) {

@@ -86,14 +86,15 @@ public final class StreamCommands {
   private record RequestedId(TreeStream.@Nullable Id given, boolean exact) {
     static RequestedId parse(ByteString argument) {
       if (StreamIds.isSymbol(argument, '*')) {
-        return new RequestedId(null, false);
+        return new RequestedId(null, /* exact= */ false);
       }
       if (argument.endsWith(AUTO_SEQUENCE_SUFFIX)) {
         ByteString first = argument.substring(0, argument.size() - 1);
         return new RequestedId(
-            StreamIds.parse(first.concat(ByteString.copyFromUtf8("0")), 0), false);
+            StreamIds.parse(first.concat(ByteString.copyFromUtf8("0")), 0), /* exact= */ false);
       }
-      return new RequestedId(StreamIds.parse(argument, 0), true);
+      // The sequence number defaults to 0 if the ID has only milliseconds.
+      return new RequestedId(StreamIds.parse(argument, 0), /* exact= */ true);
     }
 
     Id resolveAfter(Id last, long now) {
@@ -127,7 +128,7 @@ public final class StreamCommands {
       }
     }
     // The argument is whether MAXLEN or MINID is required.
-    trimming.validate(false);
+    trimming.validate(/* required= */ false);
     List<ByteString> fields = options.rest();
     if (requested == null || fields.isEmpty() || fields.size() % 2 != 0) {
       throw Errors.arity("xadd");
@@ -160,7 +161,7 @@ public final class StreamCommands {
         throw Errors.syntax();
       }
     }
-    trimming.validate(true);
+    trimming.validate(/* required= */ true);
     TreeStream stream = TreeStream.open(context, arguments.get(1));
     long removed = trimming.apply(stream, StreamHeader.decode(stream.header()).entriesAdded());
     stream.save();
@@ -178,7 +179,7 @@ public final class StreamCommands {
       throw new CommandError(
           "ERR The ID specified in XSETID is smaller than current max_deleted_entry_id");
     }
-    if (stream.countBelow(given.lastId(), true) < stream.size()) {
+    if (stream.countBelow(given.lastId(), /* orEqual= */ true) < stream.size()) {
       throw new CommandError(
           "ERR The ID specified in XSETID is smaller than the target stream top item");
     }

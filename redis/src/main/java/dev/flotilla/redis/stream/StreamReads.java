@@ -38,14 +38,14 @@ final class StreamReads {
             -4,
             FIRST,
             "Returns the entries between two ids.",
-            (context, arguments) -> range(context, arguments, false),
+            (context, arguments) -> range(context, arguments, /* reverse= */ false),
             READONLY)
         .add(
             "XREVRANGE key end start [COUNT count]",
             -4,
             FIRST,
             "Returns the entries between two ids, from the newest.",
-            (context, arguments) -> range(context, arguments, true),
+            (context, arguments) -> range(context, arguments, /* reverse= */ true),
             READONLY)
         .add(
             "XREAD [COUNT count] [BLOCK milliseconds] STREAMS key [key ...] id [id ...]",
@@ -81,7 +81,9 @@ final class StreamReads {
   private static List<TreeStream.Item> between(
       TreeStream stream, Id start, Id end, long count, boolean fromEnd) {
     IndexRange range =
-        IndexRange.between(stream.countBelow(start, false), stream.countBelow(end, true))
+        IndexRange.between(
+                stream.countBelow(start, /* orEqual= */ false),
+                stream.countBelow(end, /* orEqual= */ true))
             .take(count, fromEnd);
     // If a B+tree page is not loaded yet, the positions are only estimates, and the command will be
     // rerun.
@@ -90,10 +92,13 @@ final class StreamReads {
 
   private static Reply xread(CommandContext context, List<ByteString> arguments) {
     // False selects the syntax of XREAD rather than XREADGROUP.
-    ReadOptions options = ReadOptions.parse(arguments, false, context.inScript());
+    ReadOptions options =
+        ReadOptions.parse(arguments, /* isGroupRead= */ false, context.inScript());
     List<ByteString> keys = options.keys();
     long count =
         options.count() > 0 ? options.count() : context.isRetry() ? COUNT_AFTER_WAITING : NO_LIMIT;
+    // A command that blocks is retried when one of its keys changes. The retry gets these
+    // arguments, in which $ and + are replaced by IDs.
     List<ByteString> retryArguments =
         new ArrayList<>(arguments.subList(0, arguments.size() - keys.size()));
     StreamReplyBuilder replyBuilder = new StreamReplyBuilder(context.limits());
@@ -110,8 +115,8 @@ final class StreamReads {
       if (stream != null && (wantsLast || after.compareTo(last) < 0)) {
         List<TreeStream.Item> items =
             wantsLast
-                ? between(stream, Id.MIN, Id.MAX, 1, true)
-                : between(stream, after.next(), Id.MAX, count, false);
+                ? between(stream, Id.MIN, Id.MAX, 1, /* fromEnd= */ true)
+                : between(stream, after.next(), Id.MAX, count, /* fromEnd= */ false);
         if (!items.isEmpty()) {
           replyBuilder.add(key, replyBuilder.entries(items));
         }

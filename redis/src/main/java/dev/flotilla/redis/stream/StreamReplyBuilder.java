@@ -10,7 +10,7 @@ import java.util.List;
 
 /**
  * Builds one reply from the entries of one or more streams, and checks their total size against the
- * command's memory limits ({@link JobLimits}).
+ * memory limits of the job (the running command, MULTI or script).
  */
 final class StreamReplyBuilder {
   /**

@@ -88,7 +88,8 @@ final class Trimming {
     if (!hasStrategy()) {
       return 0;
     }
-    long count = minId == null ? stream.size() - maxLength : stream.countBelow(minId, false);
+    long count =
+        minId == null ? stream.size() - maxLength : stream.countBelow(minId, /* orEqual= */ false);
     if (approximate) {
       if (canDefer(stream, count)) {
         return 0;
@@ -99,6 +100,7 @@ final class Trimming {
       // consumer groups.
       boolean inBlocks = policy == null || policy == Policy.KEEPREF;
       if (inBlocks && count > 0 && count < stream.size() && !stream.hasMissingPages()) {
+        // Round down to a block boundary.
         count = stream.startOfBlock(count, entriesAdded);
       }
     }
@@ -109,6 +111,7 @@ final class Trimming {
       return removeAcknowledged(stream, count);
     }
     if (policy == Policy.DELREF) {
+      // Remove the oldest entries from the consumer groups' pending lists.
       new GroupReferences(stream).removeForOldest(count);
     }
     stream.removeRange(0, count);
@@ -116,7 +119,7 @@ final class Trimming {
   }
 
   private long removeAcknowledged(TreeStream stream, long count) {
-    long end = minId == null ? stream.size() : stream.countBelow(minId, false);
+    long end = minId == null ? stream.size() : stream.countBelow(minId, /* orEqual= */ false);
     // The search skips unacknowledged entries. Approximate trimming gives up after about this many,
     // and removes only what it has found by then.
     long maxSkipped = approximate ? DEFAULT_LIMIT : Long.MAX_VALUE;

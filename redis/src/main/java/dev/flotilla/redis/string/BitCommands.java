@@ -80,7 +80,7 @@ public final class BitCommands {
             -2,
             key,
             "Reads, writes and adds to integers of any width in a string.",
-            (context, arguments) -> BitFields.run(context, arguments, false),
+            (context, arguments) -> BitFields.run(context, arguments, /* readOnly= */ false),
             WRITE,
             notifies(KeyEvent.SETBIT),
             DENYOOM,
@@ -90,7 +90,7 @@ public final class BitCommands {
             -2,
             key,
             "Reads integers of any width in a string.",
-            (context, arguments) -> BitFields.run(context, arguments, true),
+            (context, arguments) -> BitFields.run(context, arguments, /* readOnly= */ true),
             READONLY,
             FAST,
             READS_STRINGS);

@@ -62,7 +62,8 @@ record FloatLiteral(boolean negative, boolean infinite, boolean hex, String digi
     if (!anyDigit || explicitExponent == null) {
       return null;
     }
-    return new FloatLiteral(negative, false, hex, digits.toString(), exponent + explicitExponent);
+    return new FloatLiteral(
+        negative, /* infinite= */ false, hex, digits.toString(), exponent + explicitExponent);
   }
 
   private static @Nullable Integer exponent(String text, int start, char letter) {

@@ -296,6 +296,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
     return version == 0 ? MAX_REVISION : version + (event.getExpired() ? 1 : 0);
   }
 
+  /** Checks once per second that the watch lags by at most {@link #MAX_DELAY_NANOS}. */
   @Override
   public void onTickWhileLive() {
     watch.checkProgress(

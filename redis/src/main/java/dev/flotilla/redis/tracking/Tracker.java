@@ -27,9 +27,15 @@ public final class Tracker {
    */
   final Map<ByteString, Long> keys = new LinkedHashMap<>();
 
+  /** The random ID that {@link #originTag} returns, or 0 before {@link #start}. */
   private long origin;
 
+  /**
+   * The tracked keys of all connections. Its {@code flush} calls {@link #send()} on the trackers
+   * that were passed to {@code markForFlush}.
+   */
   private final TrackedKeys table;
+
   private final InvalidationInbox ownInbox;
   private TrackingMode mode;
   private @Nullable Redirect redirect;
@@ -150,11 +156,11 @@ public final class Tracker {
 
   private void send(Reply names) {
     if (redirect == null) {
-      ownInbox.invalidate(names, false);
+      ownInbox.invalidate(names, /* redirected= */ false);
     } else if (redirect.inbox.isClosed()) {
       ownInbox.redirectBroken(redirect.id);
     } else {
-      redirect.inbox.invalidate(names, true);
+      redirect.inbox.invalidate(names, /* redirected= */ true);
     }
   }
 

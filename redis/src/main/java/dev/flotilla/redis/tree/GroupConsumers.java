@@ -67,7 +67,7 @@ public final class GroupConsumers {
     long from =
         name == null
             ? trees.consumers.firstRankOf(group)
-            : trees.consumers.countBelow(key(name.toByteArray(), group), true);
+            : trees.consumers.countBelow(key(name.toByteArray(), group), /* orEqual= */ true);
     return trees.consumers.range(from, trees.consumers.firstRankOf(group + 1), count);
   }
 

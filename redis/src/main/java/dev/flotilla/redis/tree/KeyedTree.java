@@ -68,7 +68,7 @@ final class KeyedTree<T> {
 
   /** Returns the rank of the first key that begins with these numbers or with greater ones. */
   long firstRankOf(long... numbers) {
-    return countBelow(key(numbers), false);
+    return countBelow(key(numbers), /* orEqual= */ false);
   }
 
   /** Returns at most {@code count} of the elements between two ranks. */

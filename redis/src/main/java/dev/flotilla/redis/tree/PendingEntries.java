@@ -54,8 +54,8 @@ public final class PendingEntries {
 
   public List<Pending> between(Id first, Id last, long count) {
     return trees.pending.range(
-        trees.pending.countBelow(keyOf(first), false),
-        trees.pending.countBelow(keyOf(last), true),
+        trees.pending.countBelow(keyOf(first), /* orEqual= */ false),
+        trees.pending.countBelow(keyOf(last), /* orEqual= */ true),
         count);
   }
 
@@ -79,8 +79,8 @@ public final class PendingEntries {
 
   private List<Id> idsOf(Consumer owner, Id first, Id last, long count) {
     return trees.pendingByConsumer.range(
-        trees.pendingByConsumer.countBelow(keyOf(owner.number(), first), false),
-        trees.pendingByConsumer.countBelow(keyOf(owner.number(), last), true),
+        trees.pendingByConsumer.countBelow(keyOf(owner.number(), first), /* orEqual= */ false),
+        trees.pendingByConsumer.countBelow(keyOf(owner.number(), last), /* orEqual= */ true),
         count);
   }
 

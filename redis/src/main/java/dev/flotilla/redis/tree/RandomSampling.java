@@ -19,7 +19,8 @@ public final class RandomSampling {
    *
    * @param count the maximum number of distinct ranks; if negative, exactly {@code -count} ranks
    *     are drawn with replacement
-   * @throws dev.flotilla.redis.view.LimitExceeded if the sample exceeds the command's limits
+   * @param limits the memory limits of the running job (a command, MULTI block or script)
+   * @throws dev.flotilla.redis.view.LimitExceeded if the sample exceeds the limits
    */
   public static long[] ranks(RandomGenerator random, long size, long count, JobLimits limits) {
     if (size == 0) {

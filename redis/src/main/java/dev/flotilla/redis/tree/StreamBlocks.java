@@ -74,7 +74,7 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
       // Visit the entries in ascending order, until the visitor returns false.
       new TreeWalk(tree, blocks.start, rank + 1, blocks)
           .skipLargerThan(LARGE_ENTRY_BYTES)
-          .search(false);
+          .search(/* descending= */ false);
       if (blocks.lastBlockEntries > 0) {
         blocks.start = rank - (rank - blocks.start) % blocks.lastBlockEntries;
       }

@@ -95,7 +95,7 @@ public final class StreamGroups {
    * @param name the exclusive lower bound, or null for the first group
    */
   public @Nullable Group after(@Nullable ByteString name) {
-    long rank = name == null ? 0 : groups.countBelow(name.toByteArray(), true);
+    long rank = name == null ? 0 : groups.countBelow(name.toByteArray(), /* orEqual= */ true);
     return groups.range(rank, count(), 1).stream().findFirst().orElse(null);
   }
 

@@ -11,9 +11,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A Redis hash, stored in B+trees ordered by the hash of the field name. Fields with a deadline
- * (expiration time) are kept in {@link ExpiringFields} and rank first; all others are in the main
- * tree. While a tree fits in its root page, its fields keep their insertion order. Pages are loaded
- * on demand: a command that needs an unloaded page is rerun once the page has been fetched.
+ * (expiration time) are kept in {@link ExpiringFields} and have the lowest ranks (positions in the
+ * hash). All others are in the main tree, number 0. While a tree fits in its root page, its fields
+ * keep their insertion order. Pages are loaded on demand: a command that needs an unloaded page is
+ * rerun once the page has been fetched. The {@link PageStore} holds one command's pages.
  *
  * <p>This class reads no clock. Commands open a hash through {@link LazyFieldExpiry}, which expires
  * the fields that are due.

@@ -8,9 +8,10 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Redis list, stored as a single counted B+tree (number 0). Entries are found by position, so
- * their keys are empty. Pages are loaded on demand, and a {@link PagePrefetch} selects how many
- * neighbouring leaves are read ahead: a few for {@code RANGE}, and many for {@code POP}.
+ * A Redis list, stored as a counted B+tree. A collection's trees are numbered, and a list has only
+ * tree 0. Entries are found by position, so their keys are empty. Pages are loaded on demand, and a
+ * {@link PagePrefetch} selects how many neighbouring leaves are read ahead: a few for {@code
+ * RANGE}, and many for {@code POP}.
  */
 public final class TreeList extends StoredCollection<ByteString> {
   TreeList(PageStore store) {

@@ -5,10 +5,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reads elements from a counted B+tree by rank or by scan cursor, within the running command's
- * memory limits. A command that exceeds its initial (<i>ordinary</i>) limits is rerun with raised
- * (<i>large</i>) ones. Pages are loaded on demand: a command that needs an unloaded page is rerun
- * once the page has been fetched.
+ * Reads elements from a counted B+tree by rank or by scan cursor, within the memory limits of the
+ * running job (a Redis command or MULTI block). A command that exceeds its initial
+ * (<i>ordinary</i>) limits is rerun with raised (<i>large</i>) ones. Pages are loaded on demand: a
+ * command that needs an unloaded page is rerun once the page has been fetched.
  */
 final class TreeReader<T> {
   /** The size after which a scan step ends, regardless of the requested count. */

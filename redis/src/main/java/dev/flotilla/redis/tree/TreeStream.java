@@ -12,7 +12,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * A Redis stream, stored as a counted B+tree of payloads keyed by entry ID, with a small metadata
  * header and its consumer groups. Pages are loaded on demand: a command that needs an unloaded page
- * is rerun once the page has been fetched.
+ * is rerun once the page has been fetched. The {@link PageStore} holds one command's pages, and its
+ * {@code root} is the decoded value of the stream's key. The entries are in tree number 0.
  */
 public final class TreeStream extends StoredCollection<TreeStream.Item> {
   /**
@@ -136,7 +137,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
    * maxBytes} is reached. A few neighbours of each unloaded leaf are prefetched.
    */
   public List<Item> after(Id id, int count, long maxBytes) {
-    long from = countBelow(id, true);
+    long from = countBelow(id, /* orEqual= */ true);
     List<Item> items = new ArrayList<>();
     if (!hasMissingPages()) {
       new TreeWalk(tree, from, from + count, (_, leaf, index) -> items.add(item(leaf, index)))

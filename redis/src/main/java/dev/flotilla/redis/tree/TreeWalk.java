@@ -23,7 +23,7 @@ final class TreeWalk {
   /**
    * The range size above which pages are <i>streamed</i>: the command waits for them as it
    * proceeds, instead of collecting them all in memory. Only a command that has exceeded the
-   * ordinary memory limits and was restarted with higher ones ({@code JobLimits.isLarge}) streams.
+   * default memory limits and was restarted with higher ones ({@code limits.isLarge()}) streams.
    */
   private static final long MIN_STREAMED_BYTES = 2 << 20;
 
@@ -174,6 +174,7 @@ final class TreeWalk {
     return true;
   }
 
+  /** Waits until a child page is loaded. A read of that page also fetches the pages after it. */
   private void stream(Page page, int index) {
     if (page.height == 2) {
       grandparent = page;

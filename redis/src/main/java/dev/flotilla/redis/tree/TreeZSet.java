@@ -156,7 +156,7 @@ public final class TreeZSet extends StoredCollection<TreeZSet.Scored> {
 
   /**
    * Prefetches the pages for the next pops, whose members are scattered across the hash-ordered
-   * member tree.
+   * member tree. {@code sizeLimitedRange} returns fewer members if they are large.
    */
   private void readAheadOfPop(long from, long to) {
     List<Scored> next = List.of();

@@ -86,7 +86,7 @@ public final class Waiter {
     if (expired) {
       remove();
     }
-    leaveRounds(true);
+    leaveRounds(/* foundNothing= */ true);
     if (expired) {
       command.onTimeout();
     }
@@ -95,7 +95,7 @@ public final class Waiter {
   /** Removes the waiter from its wait queues, and lets them wake the next waiters. */
   public void leave() {
     remove();
-    leaveRounds(false);
+    leaveRounds(/* foundNothing= */ false);
   }
 
   /** Ends the wait. A run in flight may still find data, so it is allowed to finish first. */

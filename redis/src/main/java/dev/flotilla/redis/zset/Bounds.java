@@ -35,8 +35,11 @@ interface Bounds {
     ByteString max = reverse ? first : second;
     return switch (by) {
       case RANK -> ranks(Arguments.integer(first), Arguments.integer(second), reverse);
-      case SCORE -> between(parseScoreBound(min, false), parseScoreBound(max, true));
-      case LEX -> between(parseLexBound(min, false), parseLexBound(max, true));
+      case SCORE ->
+          between(
+              parseScoreBound(min, /* upper= */ false), parseScoreBound(max, /* upper= */ true));
+      case LEX ->
+          between(parseLexBound(min, /* upper= */ false), parseLexBound(max, /* upper= */ true));
     };
   }
 

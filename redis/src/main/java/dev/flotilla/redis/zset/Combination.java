@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Computes the union, intersection or difference of sets and sorted sets, for ZUNION and related
  * commands. The results are unordered. The inputs are B+trees whose pages are fetched on demand: if
  * a page is missing, the result is discarded and the command is rerun once it arrives. {@link
- * JobLimits} bounds the elements that the command may process.
+ * JobLimits} bounds the elements that a job (a command or MULTI block) may process.
  */
 final class Combination {
   /**

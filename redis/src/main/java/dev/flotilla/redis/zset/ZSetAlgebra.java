@@ -49,7 +49,8 @@ final class ZSetAlgebra {
 
   /**
    * Adds each command with its syntax, Redis arity, key positions (by the index of the {@code
-   * numkeys} argument), summary, handler and flags.
+   * numkeys} argument), summary, handler and flags. {@code notifies} names the keyspace
+   * notification for a changed key.
    */
   static void register(CommandTable.Builder table) {
     table

@@ -36,7 +36,7 @@ public final class ZSetCommands {
             -4,
             FIRST,
             "Adds members, or changes their scores.",
-            (context, arguments) -> ScoreUpdate.run(context, arguments, false),
+            (context, arguments) -> ScoreUpdate.run(context, arguments, /* increments= */ false),
             WRITE,
             DENYOOM,
             FAST)
@@ -45,7 +45,7 @@ public final class ZSetCommands {
             4,
             FIRST,
             "Adds to a member's score.",
-            (context, arguments) -> ScoreUpdate.run(context, arguments, true),
+            (context, arguments) -> ScoreUpdate.run(context, arguments, /* increments= */ true),
             WRITE,
             DENYOOM,
             FAST)
@@ -80,7 +80,7 @@ public final class ZSetCommands {
             -3,
             FIRST,
             "Returns a member's rank, from the lowest score.",
-            (context, arguments) -> rank(context, arguments, false),
+            (context, arguments) -> rank(context, arguments, /* reverse= */ false),
             READONLY,
             FAST)
         .add(
@@ -88,7 +88,7 @@ public final class ZSetCommands {
             -3,
             FIRST,
             "Returns a member's rank, from the highest score.",
-            (context, arguments) -> rank(context, arguments, true),
+            (context, arguments) -> rank(context, arguments, /* reverse= */ true),
             READONLY,
             FAST)
         .add(

@@ -39,7 +39,7 @@ final class ZSetPops {
             -2,
             FIRST,
             "Removes and returns the members with the lowest scores.",
-            (context, arguments) -> pop(context, arguments, false),
+            (context, arguments) -> pop(context, arguments, /* highest= */ false),
             WRITE,
             notifies(KeyEvent.ZPOPMIN),
             FAST)
@@ -48,7 +48,7 @@ final class ZSetPops {
             -2,
             FIRST,
             "Removes and returns the members with the highest scores.",
-            (context, arguments) -> pop(context, arguments, true),
+            (context, arguments) -> pop(context, arguments, /* highest= */ true),
             WRITE,
             notifies(KeyEvent.ZPOPMAX),
             FAST)
@@ -57,7 +57,7 @@ final class ZSetPops {
             -3,
             ALL_BUT_LAST,
             "Blocks until a sorted set is non-empty, and pops its lowest member.",
-            (context, arguments) -> blockingPop(context, arguments, false),
+            (context, arguments) -> blockingPop(context, arguments, /* highest= */ false),
             WRITE,
             notifies(KeyEvent.ZPOPMIN),
             FAST,
@@ -67,7 +67,7 @@ final class ZSetPops {
             -3,
             ALL_BUT_LAST,
             "Blocks until a sorted set is non-empty, and pops its highest member.",
-            (context, arguments) -> blockingPop(context, arguments, true),
+            (context, arguments) -> blockingPop(context, arguments, /* highest= */ true),
             WRITE,
             notifies(KeyEvent.ZPOPMAX),
             FAST,
@@ -96,7 +96,8 @@ final class ZSetPops {
     if (arguments.size() == 3) {
       long count = Arguments.count(arguments.get(2));
       // True includes the scores in the reply.
-      return ZSetResults.reply(take(context, arguments.get(1), count, highest), true);
+      return ZSetResults.reply(
+          take(context, arguments.get(1), count, highest), /* withScores= */ true);
     }
     List<Scored> taken = take(context, arguments.get(1), 1, highest);
     return taken.isEmpty() ? Reply.EMPTY_ARRAY : pair(taken.getFirst());

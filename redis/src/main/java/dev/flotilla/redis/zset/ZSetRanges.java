@@ -36,7 +36,7 @@ final class ZSetRanges {
             -4,
             FIRST,
             "Returns a range of members.",
-            range(null, false),
+            range(null, /* reverse= */ false),
             READONLY)
         .add(
             "ZRANGESTORE dst src min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]",
@@ -52,35 +52,35 @@ final class ZSetRanges {
             -4,
             FIRST,
             "Returns the members between two ranks, from the highest score.",
-            range(By.RANK, true),
+            range(By.RANK, /* reverse= */ true),
             READONLY)
         .add(
             "ZRANGEBYSCORE key min max [WITHSCORES] [LIMIT offset count]",
             -4,
             FIRST,
             "Returns the members between two scores.",
-            range(By.SCORE, false),
+            range(By.SCORE, /* reverse= */ false),
             READONLY)
         .add(
             "ZREVRANGEBYSCORE key max min [WITHSCORES] [LIMIT offset count]",
             -4,
             FIRST,
             "Returns the members between two scores, from the highest.",
-            range(By.SCORE, true),
+            range(By.SCORE, /* reverse= */ true),
             READONLY)
         .add(
             "ZRANGEBYLEX key min max [LIMIT offset count]",
             -4,
             FIRST,
             "Returns the members in a lexicographical range.",
-            range(By.LEX, false),
+            range(By.LEX, /* reverse= */ false),
             READONLY)
         .add(
             "ZREVRANGEBYLEX key max min [LIMIT offset count]",
             -4,
             FIRST,
             "Returns the members in a lexicographical range, in reverse order.",
-            range(By.LEX, true),
+            range(By.LEX, /* reverse= */ true),
             READONLY)
         .add(
             "ZCOUNT key min max",
@@ -126,7 +126,7 @@ final class ZSetRanges {
 
   private static CommandHandler range(@Nullable By by, boolean reverse) {
     return (context, arguments) -> {
-      Selection selection = new Selection(by, reverse, false);
+      Selection selection = new Selection(by, reverse, /* stores= */ false);
       List<Scored> members = selection.read(context, arguments.subList(1, arguments.size()));
       return ZSetResults.reply(
           selection.reverse ? members.reversed() : members, selection.withScores);
@@ -142,14 +142,14 @@ final class ZSetRanges {
 
   private static CommandHandler count(By by) {
     return (context, arguments) -> {
-      Bounds bounds = Bounds.parse(by, arguments.get(2), arguments.get(3), false);
+      Bounds bounds = Bounds.parse(by, arguments.get(2), arguments.get(3), /* reverse= */ false);
       return Reply.integer(bounds.ranksIn(TreeZSet.open(context, arguments.get(1))).length());
     };
   }
 
   private static CommandHandler remove(By by) {
     return (context, arguments) -> {
-      Bounds bounds = Bounds.parse(by, arguments.get(2), arguments.get(3), false);
+      Bounds bounds = Bounds.parse(by, arguments.get(2), arguments.get(3), /* reverse= */ false);
       TreeZSet set = TreeZSet.open(context, arguments.get(1));
       IndexRange range = bounds.ranksIn(set);
       set.removeRange(range.from(), range.to());

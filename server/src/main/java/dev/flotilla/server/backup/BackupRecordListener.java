@@ -57,6 +57,8 @@ final class BackupRecordListener implements Consumer<MetaCopy> {
       }
     }
     previous = record;
+    // Show the targets' progress in the node's status. Their timestamps refer to the metadata
+    // group's clock.
     node.showTargets(record.getTargetsMap(), metaGroup);
   }
 }

@@ -49,7 +49,13 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   private static final int MAX_AUDITED_OPERATIONS = 256;
 
   private final NodeHandler node;
+
+  /**
+   * The checkpoints that backups are reading. An unused one is deleted after a minute, unless it is
+   * kept alive.
+   */
   private final PinnedCheckpoints checkpoints;
+
   private final Executor fileExecutor;
   private final ThrottledReads reads;
   private final Supplier<Optional<ClusterState>> state;

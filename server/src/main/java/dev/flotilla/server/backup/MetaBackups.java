@@ -64,6 +64,7 @@ final class MetaBackups implements AutoCloseable {
    * clock would have if it had not been adjusted since startup.
    */
   CompletableFuture<Cut> takeCut(ClusterState state) {
+    // Close the connections to addresses that are no longer in the cluster.
     calls.retainOnly(state.addresses().values());
     return leaderTime()
         .thenCompose(_ -> coordinator.take(state))

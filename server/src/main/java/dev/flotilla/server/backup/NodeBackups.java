@@ -35,7 +35,9 @@ public final class NodeBackups implements AutoCloseable {
   private static final int FILE_THREADS = 2;
   private static final Duration EXPIRY_INTERVAL = Duration.ofSeconds(2);
 
+  /** The local Raft node, whose {@code backup()} returns its interface for backup operations. */
   private final NodeHandler node;
+
   private final PinnedCheckpoints checkpoints;
   private final BackupSourceService sourceService;
 

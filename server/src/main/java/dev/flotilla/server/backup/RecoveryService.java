@@ -101,8 +101,9 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
 
   @Override
   public void readSlots(ReadSlotsRequest request, StreamObserver<SlotReport> reply) {
-    // The report on a group's slots is an internal query of the slot migration ("move") protocol,
-    // so submitOwn() sends it as the node rather than as a client.
+    // The report lists the slots that the group owns, and the progress of its last moves (slot
+    // migrations). The query is internal, so submitOwn() sends it as the node rather than as a
+    // client.
     Request.Builder query =
         Request.newBuilder()
             .setGroup(request.getGroup())

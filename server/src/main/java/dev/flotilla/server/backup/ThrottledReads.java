@@ -22,6 +22,7 @@ record ThrottledReads(LongSupplier nanoTime, NodeBudget budget, Scheduler schedu
   <T> CompletableFuture<T> read(long sentBytes, Callable<T> work) throws Exception {
     long startNanos = nanoTime.getAsLong();
     T result = work.call();
+    // Charge the read's duration and size to the budget, which returns the required pause.
     long delayNanos = budget.spend(nanoTime.getAsLong() - startNanos, sentBytes);
     if (delayNanos == 0) {
       return CompletableFuture.completedFuture(result);

@@ -64,7 +64,7 @@ public record ClusterConfig(
    * @param tls the TLS files, or null for plaintext
    */
   public record Security(Admin admin, boolean insecure, @Nullable Tls tls) {
-    public static final Security LOCAL = new Security(Admin.LOOPBACK, false, null);
+    public static final Security LOCAL = new Security(Admin.LOOPBACK, /* insecure= */ false, null);
   }
 
   /**

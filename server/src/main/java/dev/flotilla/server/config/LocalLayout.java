@@ -121,7 +121,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
     return new ClusterConfig(
         clusterId,
         directory,
-        true,
+        /* bootstrap= */ true,
         all,
         initialNodes(directory),
         ClusterConfig.Balancer.of(shiftedEndpoint(BALANCER_PORT))
@@ -146,7 +146,7 @@ public record LocalLayout(int basePort, int groups, int nodesPerGroup, int nodes
         all.add(new Group(++id, name, GroupKind.MVCC, 0, evenlySpacedNodes(1)));
       }
     }
-    return plain.with(all, plain.nodes()).withBootstrap(false);
+    return plain.with(all, plain.nodes()).withBootstrap(/* isNew= */ false);
   }
 
   /**

@@ -53,6 +53,7 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
 
   @Override
   public @Nullable String rejectionReason(Request request, int clientLevel, boolean privileged) {
+    // clientLevel is the feature level that the client has declared, or 0 if it declared none.
     if (clientLevel < Levels.V0_2
         && !request.getQuery().equals(LEGACY_LEADER_PROBE)
         && state.get().filter(ClusterState::slotMigrationEnabled).isPresent()) {

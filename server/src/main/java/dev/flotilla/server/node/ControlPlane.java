@@ -85,11 +85,19 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final boolean isMigrated;
 
   private final RaftNode node;
+
+  /** Builds the parameters with which this node opens each replica. */
   private final HostedGroups groups;
+
+  /** Holds the latest cluster state that this node has seen, and caches it on disk. */
   private final LayoutTracker layoutTracker;
+
   private final Network network;
   private final GrpcTransport transport;
+
+  /** Wraps the driver's requests to the groups, so that faults can be injected into them. */
   private final UnaryOperator<GroupCalls> faultInjector;
+
   private final MoveListener moveListener;
   private final PlacementListener placementListener;
   private final CleanupStack resources = new CleanupStack();
@@ -103,7 +111,10 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
   private final Router router;
 
   private final MetaStore meta;
+
+  /** Reads and changes the cluster state, whose raw keys {@link #meta} accesses. */
   private final StateStore store;
+
   private final NodeCalls nodes;
   private final NodeAgent agent;
 
@@ -330,7 +341,9 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   @Override
   public CompletableFuture<NodeStatus> status() {
-    return node.handler().status(false).orTimeout(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS);
+    return node.handler()
+        .status(/* stateHash= */ false)
+        .orTimeout(STATUS_TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override
@@ -360,7 +373,8 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
 
   /**
    * Bootstraps the empty metadata group. The node's cached state is preferred to the cluster's
-   * configuration file, because it is more recent if the group has lost its data.
+   * configuration file, because it is more recent if the group has lost its data. {@link
+   * FileLayout} derives an initial state from that file.
    */
   @Override
   public CompletableFuture<?> bootstrapClusterState() {

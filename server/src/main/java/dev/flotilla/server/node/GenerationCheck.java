@@ -36,13 +36,17 @@ record GenerationCheck(
       // False means that the cluster refuses the node, not that an operator has removed it.
       stopNode.accept(
           new NodeStopReason(
-              false,
+              /* removed= */ false,
               ("The cluster was restored from a backup, and %s has data from before that. Keep its"
                       + " folder if you need those writes. With an empty folder it joins again.")
                   .formatted(node)));
     }
   }
 
+  /**
+   * Returns whether the node belongs to the generation. A node without data adopts a restored
+   * cluster's generation.
+   */
   private boolean tryJoin(long generation) {
     try {
       return generation == storedVersions.generation() || storedVersions.joinGeneration(generation);

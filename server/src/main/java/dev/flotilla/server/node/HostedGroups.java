@@ -148,7 +148,7 @@ public final class HostedGroups {
     return spec(
         new ClusterConfig.Group(seed.getGroup(), seed.getName(), kind, 0, seed.getVotersList()),
         seed.getVotersList(),
-        false,
+        /* isNew= */ false,
         current.layout().slots(),
         FileLayout.settings(clusterFile.tuning()));
   }

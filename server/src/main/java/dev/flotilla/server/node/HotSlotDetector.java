@@ -19,8 +19,13 @@ final class HotSlotDetector {
   static final long WINDOW_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   private final Supplier<Map<Integer, SlotSampler.BusiestSlot>> samples;
+
+  /** Provides the clock and the timer. */
   private final RouterEnvironment environment;
+
+  /** Catches and reports the failure of a detection, so that the next one still runs. */
   private final PeriodicTask detectionTask;
+
   private volatile List<HotSlotReport> hotSlots = List.of();
 
   /**

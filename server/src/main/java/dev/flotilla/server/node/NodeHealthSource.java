@@ -28,6 +28,7 @@ import java.util.concurrent.TimeUnit;
  * Assembles a node's health report. This class provides the {@link HealthReporter} with its thread,
  * connections and counters, and adds the hot slots (those with a large share of a group's requests,
  * as seen by this node and by the balancers) and the rate of requests that bypass the balancers.
+ * The {@link LayoutTracker} supplies the cluster's current groups and nodes.
  */
 final class NodeHealthSource implements HealthSource, AutoCloseable {
   private final ThreadTimer timer;

@@ -55,7 +55,13 @@ public final class NodeHttp implements AutoCloseable {
 
   private final HttpPort server;
   private final NodeHandler node;
+
+  /**
+   * Asks the leaders whether this node's replicas lag. A replica that has caught up is checked
+   * again only after {@code reset}.
+   */
   private final CatchUpCheck catchUp;
+
   private final Supplier<CurrentLayout> layout;
   private final ClusterConfig.Node self;
   private final Map<String, Route> getRoutes;
@@ -91,11 +97,12 @@ public final class NodeHttp implements AutoCloseable {
     this.getRoutes =
         Map.of(
             "/livez", _ -> text(200, "ok"),
-            "/readyz", _ -> readiness(status(false)),
+            "/readyz", _ -> readiness(status(/* withHash= */ false)),
             "/raft/status", this::raftStatus,
-            "/status", _ -> json(200, statusJson().status(status(false))),
-            "/cluster", _ -> json(200, statusJson().cluster(status(false))),
-            "/metrics", _ -> metrics(StatusMeters.scrape(status(false)) + meters.get()));
+            "/status", _ -> json(200, statusJson().status(status(/* withHash= */ false))),
+            "/cluster", _ -> json(200, statusJson().cluster(status(/* withHash= */ false))),
+            "/metrics",
+                _ -> metrics(StatusMeters.scrape(status(/* withHash= */ false)) + meters.get()));
     this.postRoutes =
         chaos == null
             ? Map.of("/step-down", this::stepDown)
@@ -208,6 +215,10 @@ public final class NodeHttp implements AutoCloseable {
     return json(200, Map.of("cutOffFrom", query));
   }
 
+  /**
+   * Makes slot migrations pause at the given step, and responds with the id of the group that is
+   * paused there, or 0 if there is none yet.
+   */
   private static Response pauseSlotMigration(MoveBreakpoint moves, String query) {
     String step = query.replaceFirst("^step=", "");
     return MoveBreakpoint.STEPS.contains(step)

@@ -35,6 +35,7 @@ final class NodeHttpAccess {
   NodeHttpAccess(ClusterConfig config, @Nullable Credentials credentials) {
     this.config = config;
     this.credentials = credentials;
+    // A public server completes the handshake even without a client certificate.
     this.tls = credentials == null ? null : credentials.forPublicServer("http/1.1");
   }
 

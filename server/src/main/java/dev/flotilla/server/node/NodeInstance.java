@@ -112,6 +112,7 @@ public final class NodeInstance {
       CompletableFuture<Boolean> removedLater = checkRemovalWithPeers(directory, network);
       StateMachines stateMachines =
           new StateMachines(self.id(), config.tuning(), shared, disk, directory.level()::level);
+      // Determines which replicas to open at startup, and the settings (spec) of each.
       HostedGroups groups = new HostedGroups(config, self, directory.incarnation(), stateMachines);
       List<ReplicaSpec> replicas = groups.startupReplicas(layoutTracker);
       NodeEnvironment env =
@@ -124,8 +125,9 @@ public final class NodeInstance {
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw NodeDirectory.startupFailure(self, e);
       }
-      // Each restore from a backup starts a new generation of the cluster, which only an empty node
-      // may join. A restore uploads seeds, the initial snapshots of the groups.
+      // Each restore from a backup starts a new generation (history) of the cluster, which only an
+      // empty node may join. level() stores the generation along with the feature level. A restore
+      // uploads seeds, the initial snapshots of the groups.
       directory.level().allowGenerationChangeWhile(node::isEmpty);
       restore =
           cleanup.add(
@@ -221,9 +223,11 @@ public final class NodeInstance {
       var _ =
           removedLater.thenRun(
               () -> stopRequested().complete(Registration.removedReason(self.name())));
+      // Give the backup services access to the metadata group.
       control.connectBackups(backups);
       control.startLockResolver(lockResolver);
       controlStarted.complete(control);
+      // Subscribe the audit log and the control plane to the node's events.
       node.events().follow(new AuditLog(self.name()).andThen(control));
       node.events()
           .publish(EventKind.EVENT_KIND_STARTED, describeConfiguration(config, self, replicas));

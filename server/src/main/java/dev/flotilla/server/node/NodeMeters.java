@@ -193,7 +193,8 @@ record NodeMeters(
           "Writes to RocksDB that had to wait for a flush or a compaction.",
           usage.writeStats().stalls());
     }
-    // A KV group owns slots, whereas an MVCC group stores an etcd-style keyspace.
+    // A KV group owns slots, of which a hot one gets a large share of the requests. An MVCC group
+    // stores an etcd-style keyspace instead.
     if (machines.current(id) instanceof KvStateMachine) {
       health.hotSlots().addTo(page, id);
     }

@@ -30,7 +30,7 @@ final class PlacementMeters implements PlacementListener {
         new LatestPlan(
             new Plan(
                 List.of(), List.of(), Collections.emptySortedSet(), Collections.emptySortedSet()),
-            false);
+            /* paused= */ false);
   }
 
   private final NodeHandler node;

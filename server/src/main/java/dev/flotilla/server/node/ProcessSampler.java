@@ -20,7 +20,10 @@ final class ProcessSampler {
   private final LongSupplier cpuNanos;
   private final Supplier<OptionalLong> residentBytes;
   private final RouterEnvironment environment;
+
+  /** Catches and reports a failure to take a sample, so that sampling continues. */
   private final PeriodicTask samplingTask;
+
   private volatile @Nullable ProcessUsage latest;
 
   /**

@@ -72,7 +72,7 @@ final class Registration {
   }
 
   static NodeStopReason removedReason(String node) {
-    return new NodeStopReason(true, node + " was removed from the cluster.");
+    return new NodeStopReason(/* removed= */ true, node + " was removed from the cluster.");
   }
 
   void update(ClusterState state) {
@@ -146,7 +146,8 @@ final class Registration {
       done = true;
       LOG.info("event=node-registered node={}", self.getName());
     } else if (cause instanceof RefusedChange || cause instanceof ServerException) {
-      stopRequested.complete(new NodeStopReason(false, String.valueOf(cause.getMessage())));
+      stopRequested.complete(
+          new NodeStopReason(/* removed= */ false, String.valueOf(cause.getMessage())));
     } else {
 
       timer.after(RETRY_NANOS, () -> serialExecutor.execute(this::tryRegister));

@@ -47,7 +47,9 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
   /** The versions recorded in the node's data directory, including its generation. */
   private final NodeLevel storedVersions;
 
+  /** Returns the configuration of the replica that is bootstrapped from a seed. */
   private final Function<Seed, ReplicaSpec> specs;
+
   private final ThreadPoolExecutor executor;
 
   RestoreService(

@@ -43,8 +43,8 @@ public record StatusJson(ClusterConfig config, ClusterConfig.Node self) {
             "state", name(replica.getRole(), "ROLE_"),
             "membership", name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "standing",
-                // "membership" says whether the replica is a member, joining, replaced or removed;
-                // "standing" is its legacy alias.
+                // "membership" says whether the replica is a member, joining, replaced (recreated
+                // after data loss) or removed; "standing" is its former name.
                 name(replica.getMembershipStatus(), "MEMBERSHIP_STATUS_"),
             "term", replica.getTerm(),
             "leader", nodeName(replica.getLeader()),

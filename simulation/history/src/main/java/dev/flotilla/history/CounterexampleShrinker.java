@@ -123,6 +123,7 @@ final class CounterexampleShrinker {
   }
 
   private boolean isNonLinearizable(List<RecordedOperation> operations, long maxSteps) {
+    // The model is the key's sequential specification: a register or a list.
     LinearizationSearch<?> search =
         new LinearizationSearch<>(Model.of(operations.getFirst().action()), operations);
     LinearizationSearch.Result result = search.run(maxSteps);

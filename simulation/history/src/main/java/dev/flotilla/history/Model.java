@@ -25,9 +25,9 @@ sealed interface Model<S> permits RegisterModel, ListModel {
   @Nullable S applyIndeterminate(S state, Action action);
 
   /**
-   * Returns the state's rank, a number that no operation decreases. A state cannot lead to a
-   * response of a lower rank, so the search for a linearization prunes the state if such a response
-   * remains.
+   * Returns the state's rank, a number that no operation decreases, such as a key's revision. A
+   * state cannot lead to a response of a lower rank, so the search for a linearization prunes the
+   * state if such a response remains.
    */
   long rank(S state);
 

@@ -38,7 +38,7 @@ final class RegisterModel implements Model<RegisterModel.State> {
 
   @Override
   public State initial() {
-    return new State(null, false, 0);
+    return new State(null, /* exact= */ false, 0);
   }
 
   @Override
@@ -60,7 +60,7 @@ final class RegisterModel implements Model<RegisterModel.State> {
                 deleted.value().equals(state.value())
                         && state.allowsRevision(deleted.revision())
                         && revisionBefore(state, delete.condition()) != IMPOSSIBLE
-                    ? new State(null, false, deleted.revision() + 1)
+                    ? new State(null, /* exact= */ false, deleted.revision() + 1)
                     : null;
             case Answer.Written written -> isNoOpDelete(state, delete, written) ? state : null;
             case Answer.ConditionFailed failed ->
@@ -71,7 +71,7 @@ final class RegisterModel implements Model<RegisterModel.State> {
           switch (answer) {
             case Answer.Found found ->
                 found.value().equals(state.value()) && state.allowsRevision(found.revision())
-                    ? new State(state.value(), true, found.revision())
+                    ? new State(state.value(), /* exact= */ true, found.revision())
                     : null;
             case Answer.Absent _ -> state.present() ? null : state;
             default -> throw Model.unexpected(answer);
@@ -108,17 +108,17 @@ final class RegisterModel implements Model<RegisterModel.State> {
     return switch (action) {
       case Action.Put put -> {
         long before = revisionBefore(state, put.condition());
-        yield before == IMPOSSIBLE ? null : new State(put.value(), false, before + 1);
+        yield before == IMPOSSIBLE ? null : new State(put.value(), /* exact= */ false, before + 1);
       }
       case Action.Delete delete -> {
         long before = state.present() ? revisionBefore(state, delete.condition()) : IMPOSSIBLE;
-        yield before == IMPOSSIBLE ? null : new State(null, false, before + 1);
+        yield before == IMPOSSIBLE ? null : new State(null, /* exact= */ false, before + 1);
       }
       case Action.Increment increment -> {
         long sum = numericValue(state) + increment.delta();
         yield sum < increment.min()
             ? null
-            : new State(Long.toString(sum), false, state.revision() + 1);
+            : new State(Long.toString(sum), /* exact= */ false, state.revision() + 1);
       }
       default -> throw Model.unexpected(action);
     };
@@ -210,6 +210,8 @@ final class RegisterModel implements Model<RegisterModel.State> {
     if (observed == 0) {
       return state.present() ? null : state;
     }
-    return state.allowsRevision(observed) ? new State(state.value(), true, observed) : null;
+    return state.allowsRevision(observed)
+        ? new State(state.value(), /* exact= */ true, observed)
+        : null;
   }
 }

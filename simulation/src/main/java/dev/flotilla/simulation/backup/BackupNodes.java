@@ -41,6 +41,7 @@ final class BackupNodes {
    */
   record Components(CutCoordinator coordinator, PinnedCheckpoints checkpoints) {}
 
+  /** Provides each node's view of the cluster state, and the simulated calls between nodes. */
   private final SimulatedControlPlane controlPlane;
 
   /**
@@ -117,7 +118,8 @@ final class BackupNodes {
     public CompletableFuture<Optional<HoldReply>> hold(
         int node, String address, HoldRequest request) {
       // A hold request delays a leader's writes until the release or its time limit. Unless that
-      // limit is 0, write at full speed, to expose an inconsistent cut.
+      // limit is 0, make the client write without pauses while the cut's requests arrive, to expose
+      // an inconsistent cut.
       if (request.getLimitMillis() > 0) {
         sequentialWriter.speedUp(maxSkewNanos * 3 / 2);
       }

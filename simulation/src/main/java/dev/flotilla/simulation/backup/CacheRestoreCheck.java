@@ -60,6 +60,7 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
         new CacheEvents() {
           @Override
           public void onGroupInvalidated() {
+            // Record that the simulation has reached this situation.
             world.coverage().hit(CoverageMark.CACHE_EMPTIED_BY_RESTORE);
           }
         };
@@ -82,7 +83,7 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
         slots.groups().stream()
             .map(id -> new GroupView(id, "g" + id, GroupKind.KV, List.of()))
             .toList();
-    layout = new Layout(World.CLUSTER, slots, views, Levels.NEWEST, true);
+    layout = new Layout(World.CLUSTER, slots, views, Levels.NEWEST, /* movesAllowed= */ true);
     groups = machines;
     restores++;
     // A write counts as a mismatch until the cache returns the right result. A fallback (the cache

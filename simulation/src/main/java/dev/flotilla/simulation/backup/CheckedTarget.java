@@ -43,7 +43,9 @@ public final class CheckedTarget implements Target {
     }
   }
 
+  /** The simulation run, whose coverage marks count the noteworthy situations that it reaches. */
   private final World world;
+
   private final MemoryTarget objects = new MemoryTarget();
 
   /** A view of the stored backups that bypasses fault injection. */
@@ -132,14 +134,14 @@ public final class CheckedTarget implements Target {
   public void put(String name, byte[] content) throws IOException {
     requireReachable();
     objects.put(name, content);
-    afterWrite(name, false);
+    afterWrite(name, /* deleted= */ false);
   }
 
   @Override
   public void delete(String name) throws IOException {
     requireReachable();
     objects.delete(name);
-    afterWrite(name, true);
+    afterWrite(name, /* deleted= */ true);
   }
 
   private void afterWrite(String name, boolean deleted) throws IOException {

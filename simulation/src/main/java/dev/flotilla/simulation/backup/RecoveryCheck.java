@@ -32,7 +32,9 @@ import java.util.function.Consumer;
  * completed, because the other nodes restart.
  */
 public final class RecoveryCheck {
+  /** The simulation run, whose coverage marks count the noteworthy situations that it reaches. */
   private final World world;
+
   private final List<Consumer<List<Host>>> scheduledChecks = new ArrayList<>();
 
   /**
@@ -68,12 +70,12 @@ public final class RecoveryCheck {
         scheduledChecks
             .removeFirst()
             .accept(hosts.stream().filter(other -> !other.equals(host)).toList());
-        // Copy the survivor's state and log (false: not only the state), and replay them in its
-        // simulated process.
+        // Copy the survivor's state and log. The RouterProcess runs their replay as a task of the
+        // survivor's simulated process.
         RouterProcess process = Objects.requireNonNull(host.router());
         var _ =
             host.runtime()
-                .copyReplica(group, false)
+                .copyReplica(group, /* stateOnly= */ false)
                 .thenAccept(copy ->
                     process.execute(
                         () -> host.withoutDiskFaults(() -> recover(host, copy, write))));

@@ -85,7 +85,13 @@ final class RestoreCheck {
 
   private final World world;
   private final Archive archive;
+
+  /**
+   * Records every applied log entry, and the revisions, log indexes and lease ids that a restored
+   * cluster must not reuse.
+   */
   private final CommittedLogs logs;
+
   private final List<Write> writes;
   private final @Nullable TxnWorkload transactions;
   private final @Nullable RedisWorkload redis;
@@ -180,6 +186,10 @@ final class RestoreCheck {
     }
   }
 
+  /**
+   * Applies each group's recorded log, up to the cut, to a new state machine in the workspace
+   * (scratch storage).
+   */
   private List<Replay> replay(Cut cut, Workspace workspace) throws IOException {
     List<Replay> groups = new ArrayList<>();
     for (CutGroup end : cut.getGroupsList()) {
@@ -220,7 +230,7 @@ final class RestoreCheck {
     nowMicros += MICROS_BETWEEN_RESTORES;
     // No minimum start index, unchanged expiry times, and a random nonzero generation id.
     Rebuild.Options options =
-        new Rebuild.Options(nowMicros, cutMillis, 0, false, random.nextLong() | 1);
+        new Rebuild.Options(nowMicros, cutMillis, 0, /* shiftTtl= */ false, random.nextLong() | 1);
     Optional<ByteString> quotas = quotasIn(oldGroups);
     RestoredCluster cluster =
         Rebuild.of(oldGroups, state, options, workspace, ProgressMeter.silent());
@@ -253,6 +263,7 @@ final class RestoreCheck {
     if (cache != null) {
       cache.check(state.slots(), machines, writes, found);
     }
+    // Each bank transfer of the transactional workload must be restored completely or not at all.
     if (transactions != null && cut != null) {
       new RestoredTransactionCheck(
               transactions,
@@ -261,6 +272,7 @@ final class RestoreCheck {
           .check(cut, machines.headMap(Topology.KEYSPACE).values());
     }
     if (redis != null && cut != null) {
+      // Audit the stored Redis data, and check it like a read that ran while the cut was taken.
       redis.checkRestored(
           machines.headMap(Topology.KEYSPACE).values(), cut.beganNanos(), cut.endedNanos());
       for (Command commit : redis.largeCommitsAfter(cut.endedNanos())) {
@@ -307,7 +319,8 @@ final class RestoreCheck {
       throw new Violation("a backup keeps the quotas", "the restored meta has " + restored);
     }
     List<Quota> quotas = Protobufs.parse(QuotaList.parser(), list).getQuotasList();
-    // The origin is the log position at which all restored groups start.
+    // Install the storage quotas, and check the usage that the groups compute. The origin is the
+    // log position at which all restored groups start.
     QuotaChecks.requireCountedAfterRestore(quotas, cluster.origin().index(), groups);
     world.coverage().hitIf(!quotas.isEmpty(), CoverageMark.QUOTA_RESTORED);
   }
@@ -384,7 +397,11 @@ final class RestoreCheck {
     AppliedPosition last = machine.applied();
     CommittedEntry entry =
         new CommittedEntry(
-            last.index() + 1, last.term(), machine.clockMillis(), true, List.of(command));
+            last.index() + 1,
+            last.term(),
+            machine.clockMillis(),
+            /* fromClients= */ true,
+            List.of(command));
     return machine.apply(List.of(entry)).getFirst().getFirst();
   }
 }

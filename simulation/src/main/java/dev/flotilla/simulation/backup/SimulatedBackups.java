@@ -49,7 +49,10 @@ public final class SimulatedBackups {
   private final @Nullable TxnWorkload transactions;
   private final @Nullable RedisWorkload redis;
   private final CommittedLogs logs = new CommittedLogs();
+
+  /** The agent's access to the simulated cluster, which also records the cuts that were taken. */
   private final SimulatedSource source;
+
   private final AgentClock clock;
 
   /**
@@ -92,6 +95,7 @@ public final class SimulatedBackups {
     this.transactions = transactions;
     this.world = world;
     this.sequentialWriter = new WriteChain(world);
+    // BackupNodes runs the nodes' side of a backup: serving checkpoints and taking cuts.
     this.source =
         new SimulatedSource(
             world,

@@ -76,7 +76,12 @@ final class SimulatedSource implements ClusterSource {
     T run() throws SourceException;
   }
 
+  /**
+   * The simulation's hosts and virtual time. Also logs the run's events (the trace), and counts the
+   * situations that it has reached (coverage marks).
+   */
   private final World world;
+
   private final SimulatedControlPlane controlPlane;
 
   /** Supplies the cluster state, which it rebuilds from the metadata group's log. */

@@ -21,6 +21,8 @@ import java.util.Objects;
  * the simulator injected. Only an unresponsive node may be declared dead. Only a node that performs
  * worse than its peers may be marked degraded, and at most a minority of each group.
  *
+ * @param world the simulation run, whose coverage marks count the noteworthy situations that it
+ *     reaches
  * @param conditions the record of when faults may have slowed each node ({@code MAYBE_UNHEALTHY})
  *     or delayed its health reports ({@code MAYBE_UNREPORTED})
  */
@@ -81,6 +83,7 @@ public record HealthChecker(World world, NodeConditions conditions) {
       case SYMPTOM_NO_BALANCER -> world.coverage().hit(CoverageMark.DEGRADED_WITHOUT_BALANCERS);
       default -> {}
     }
+    // Convert the wall-clock time to the simulation's virtual time.
     long atNanos = HostClock.timelineNanos(mark.getDegradedSinceMillis());
     List<Integer> unhealthy =
         world.hosts().stream()

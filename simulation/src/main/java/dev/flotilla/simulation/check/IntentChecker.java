@@ -184,6 +184,7 @@ final class IntentChecker {
     slotOwnership.checkResponse(step.group(), step.index(), headerId.slot, Status.STATUS_OK);
     Header header = headers.get(headerId);
     if (header == null) {
+      // A header's number comes from its slot's revision counter. Check that the counter has risen.
       slotOwnership.recordRevision(step.group(), headerId.slot, acquired.getNumber());
       marks.hitIf(applied.contains(headerId), CoverageMark.LATE_STEP_CREATED_HEADER);
       header = new Header(step.group(), acquired.getNumber());

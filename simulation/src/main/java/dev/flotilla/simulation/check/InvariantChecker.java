@@ -98,6 +98,10 @@ public final class InvariantChecker implements RunObserver {
     this.rollCalls = new RollCallChecker(world);
   }
 
+  /**
+   * Returns the checker of a group's logs. The checker keeps a copy of each replica's log, which
+   * {@code forget} drops when the replica stops.
+   */
   private RaftLogChecker logs(int group) {
     return logs.computeIfAbsent(
         group, _ -> new RaftLogChecker(group, marks, node -> world.host(node).clock().nanoTime()));
@@ -125,8 +129,10 @@ public final class InvariantChecker implements RunObserver {
     ReplicaChecks replica = replica(host.id(), group);
     replica.open = true;
     if (!host.isDamaged()) {
+      // An undamaged member must keep its incarnation across a restart.
       replica.checkIdentity(view.status());
     }
+    // The replica must still have the term, vote and entries that it has acknowledged.
     replica.durability.check(view, logs(group)::isCommitted);
     StateMachine machine = host.stateMachine(group);
     marks.hitIf(
@@ -197,6 +203,7 @@ public final class InvariantChecker implements RunObserver {
         if (thread.equals(Host.LOOP)) {
           // A leader must step down when no quorum responds (CheckQuorum).
           replica.quorumContact.check(view.status());
+          // A read lease must rest on heartbeats that a quorum has acknowledged.
           replica.heartbeatRounds.checkLease(host.id(), view.status(), host.clock().nanoTime());
         }
       } else if (replica.open) {
@@ -449,6 +456,7 @@ public final class InvariantChecker implements RunObserver {
     }
     ReplicaView view = host.view(group);
     if (view != null && !plan.raft().leaseReads()) {
+      // A quorum must have acknowledged a heartbeat sent after the read arrived.
       replica(host.id(), group).heartbeatRounds.checkRead(arrival, host.id(), view.status());
     }
   }
@@ -521,6 +529,7 @@ public final class InvariantChecker implements RunObserver {
       throw new Violation(
           "what is acknowledged is committed", "g%d: entry %d".formatted(group, index));
     }
+    // The voters at the time of the commit; "outgoing" are the old ones in joint consensus.
     RaftLogChecker.Committers committers = logs(group).committersOf(index);
     if (committers == null) {
       return;

@@ -38,7 +38,13 @@ import java.util.List;
 public final class KvCommandChecker implements CommandChecker {
   private final int group;
   private final CoverageMarks marks;
+
+  /**
+   * Tracks which group serves each slot. {@code checkResponse} verifies that a group executed a
+   * request if and only if it served the slot.
+   */
   private final SlotOwnership slotOwnership;
+
   private final KeyHistory history;
   private final TxnChecker transactions;
   private long clockMillis;
@@ -141,6 +147,7 @@ public final class KvCommandChecker implements CommandChecker {
       Command write = command.getBatch().getCommands(i);
       CommandResult writeResult = result.getResults(i);
       ByteString key = keyOf(write);
+      // A skipped write had no effect, and its client must resend it separately.
       if (writeResult.getStatus() == Status.STATUS_SKIPPED) {
         marks.hit(CoverageMark.WRITE_OF_BATCH_SKIPPED);
       } else {
@@ -170,6 +177,7 @@ public final class KvCommandChecker implements CommandChecker {
   private void recordWrite(long index, ByteString key, Command write, CommandResult result) {
     int slot = Slots.of(key.toByteArray());
     slotOwnership.recordAccess(slot, clockMillis);
+    // No transaction may hold a lock on the key.
     transactions.checkWrite(group, index, key);
     if (result.getStatus() != Status.STATUS_OK) {
       return;
@@ -279,8 +287,8 @@ public final class KvCommandChecker implements CommandChecker {
   @Override
   public void onQueried(int node, long index, byte[] queryBytes, byte[] result) {
     Query query = parse(Query.parser(), queryBytes);
-    // A snapshot query reads several keys at one instant. If a large transaction sent the query,
-    // the field "owner" names that transaction.
+    // A snapshot query reads several keys at one instant. If a large (two-phase locking)
+    // transaction sent the query, the field "owner" names that transaction.
     if (query.getSnapshot().hasOwner() && index == lastIndex) {
       transactions.checkLargeTxnRead(query, parse(QueryResult.parser(), result));
     }
@@ -317,8 +325,8 @@ public final class KvCommandChecker implements CommandChecker {
     int slot = Slots.of(key.toByteArray());
     slotOwnership.checkResponse(group, index, slot, response.getStatus());
     // Access times are recorded to check that a slot's new group never serves it at an earlier time
-    // than its old group did. Keys under CHECKED_PREFIX are exempt, because the simulated clients
-    // also read them from replicas that may lag.
+    // than its old group did. The keys whose changes KeyHistory records (CHECKED_PREFIX) are
+    // exempt, because the simulated clients also read them from replicas that may lag.
     if (!key.startsWith(KeyHistory.CHECKED_PREFIX)
         && slotOwnership.servedAt(group, index).slots().get(slot)) {
       slotOwnership.recordAccess(slot, response.getClockMillis());

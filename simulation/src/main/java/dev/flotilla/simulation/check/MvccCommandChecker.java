@@ -47,6 +47,7 @@ public final class MvccCommandChecker implements CommandChecker {
   @Override
   public void onApplied(CommittedEntry entry, List<byte[]> results) {
     long revision = model.revision();
+    // Advances the model's clock, which deletes the keys of expired leases.
     model.beginEntry(entry.term(), entry.stampMillis());
     marks.hitIf(model.revision() > revision, CoverageMark.STORE_LEASE_ENDED);
     for (int i = 0; i < results.size(); i++) {

@@ -142,6 +142,10 @@ public final class QuotaChecks {
     machine.apply(
         List.of(
             new CommittedEntry(
-                last.index() + 1, last.term(), machine.clockMillis(), false, List.of(command))));
+                last.index() + 1,
+                last.term(),
+                machine.clockMillis(),
+                /* fromClients= */ false,
+                List.of(command))));
   }
 }

@@ -33,7 +33,9 @@ final class RollCallChecker {
 
   private static final VisibleCommit NO_COMMIT = new VisibleCommit(0, 0);
 
+  /** The simulation run, whose coverage marks count the noteworthy situations that it reaches. */
   private final World world;
+
   private final Map<Integer, VisibleCommit> visibleCommits = new TreeMap<>();
 
   RollCallChecker(World world) {

@@ -55,6 +55,10 @@ public final class SiteChecker {
   /** Supplies the cluster state, which it rebuilds from the metadata group's log. */
   private final MetadataChecker metaChecker;
 
+  /**
+   * Tracks which site is partitioned or destroyed. The cluster is stable while that does not change
+   * and the other sites are healthy.
+   */
   private final SiteOutageTracker outages;
 
   // Both maps are keyed by group.

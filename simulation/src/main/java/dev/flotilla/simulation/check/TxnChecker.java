@@ -95,7 +95,13 @@ public final class TxnChecker {
 
   private final World world;
   private final CoverageMarks marks;
+
+  /**
+   * Checks that only the group that owns a slot serves it, and that the revisions recorded for a
+   * slot increase.
+   */
   private final SlotOwnership slotOwnership;
+
   private final KeyHistory history;
   private final IntentChecker intents;
   private final Map<LockId, Lock> locks = new HashMap<>();
@@ -381,7 +387,7 @@ public final class TxnChecker {
   private void recordChange(AppliedStep step, KeyEffect key) {
     Event change = key.change();
     if (change != null) {
-      history.add(step.group(), KeyEffects.withRevision(step.index(), change), false);
+      history.add(step.group(), KeyEffects.withRevision(step.index(), change), /* isPut= */ false);
     }
   }
 

@@ -50,6 +50,8 @@ public final class VoterChecker {
         checkChange(group, before, current);
       }
       for (int node : List.copyOf(world.hostsOf(group))) {
+        // A permanently failed machine cannot delete its replica, so the simulator forgets the
+        // replica once the group has removed it.
         if (world.host(node).isDestroyed() && !current.contains(node)) {
           world.removeReplica(node, group);
         }

@@ -18,6 +18,9 @@ import java.util.concurrent.CompletableFuture;
  * which polls more often and treats recent locks as abandoned. This resolver aborts transactions
  * whose coordinators are still working. Doing so must be safe, because correctness may not depend
  * on a timeout.
+ *
+ * <p>This record alters the status that the resolver reads from {@code node}, and the requests that
+ * it sends through {@code groups}.
  */
 record AggressiveResolver(LockResolver.Node node, GroupCalls groups, int lockTimeoutMillis)
     implements LockResolver.Node, GroupCalls {

@@ -117,7 +117,8 @@ public final class Operator {
   public void removeGroup(int selector) {
     pick(groups(), selector)
         .ifPresent(name ->
-            submit(operations -> operations.removeGroup(name, true, ChangeOptions.DEFAULT)));
+            submit(operations ->
+                operations.removeGroup(name, /* deleteData= */ true, ChangeOptions.DEFAULT)));
   }
 
   public void changeGroupWeight(int selector) {
@@ -157,7 +158,9 @@ public final class Operator {
 
   public void setPlacementSetting(String key, String value) {
     submit(operations ->
-        operations.setPlacement(Map.of(key, value), false).thenApply(_ -> key + "=" + value));
+        operations
+            .setPlacement(Map.of(key, value), /* dryRun= */ false)
+            .thenApply(_ -> key + "=" + value));
   }
 
   /** Sets a quota, or removes it if its byte limit is 0. */
@@ -169,8 +172,8 @@ public final class Operator {
             new RouterGroupCalls(process.router()), process.environment().ticker());
     submit(operations ->
         quota.getBytes() == 0
-            ? operations.removeQuota(quota.getPrefix(), false, usageCollector)
-            : operations.setQuota(quota, false, usageCollector));
+            ? operations.removeQuota(quota.getPrefix(), /* dryRun= */ false, usageCollector)
+            : operations.setQuota(quota, /* dryRun= */ false, usageCollector));
   }
 
   /** Restores a placement setting to the simulator's default. */
@@ -231,6 +234,7 @@ public final class Operator {
   private void onResponse(@Nullable Object result, @Nullable Throwable failure) {
     Throwable cause = failure instanceof CompletionException ? failure.getCause() : failure;
     world.trace().message(0, String.valueOf(result != null ? result : cause));
+    // Coverage marks record which situations the simulation has reached.
     world.coverage().hitIf(cause instanceof RefusedChange, CoverageMark.CHANGE_REFUSED);
     if (cause != null && !(cause instanceof RefusedChange || cause instanceof MetaException)) {
       world.report(new Violation("a change is made or refused", cause.toString(), cause));

@@ -48,6 +48,7 @@ final class SimulatedHealth {
         .start();
   }
 
+  /** Starts the health reports of the node that runs on a simulated machine. */
   void start(Host host, RouterProcess process, Supplier<Optional<ClusterState>> state) {
     HealthReporter reporter =
         new HealthReporter(

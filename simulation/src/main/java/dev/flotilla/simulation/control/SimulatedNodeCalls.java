@@ -39,7 +39,11 @@ public record SimulatedNodeCalls(
         call(
             node,
             (runtime, reply) -> {
-              var _ = runtime.status(false).thenApply(withHealth).thenAccept(delayed(node, reply));
+              var _ =
+                  runtime
+                      .status(/* stateHash= */ false)
+                      .thenApply(withHealth)
+                      .thenAccept(delayed(node, reply));
             });
     caller.after(STATUS_TIMEOUT_NANOS, () -> response.complete(Optional.empty()));
     return response;
@@ -106,6 +110,8 @@ public record SimulatedNodeCalls(
   /**
    * Periodically checks a pending call, and fails it if the node's process has ended or a partition
    * may have dropped a message.
+   *
+   * @param cutCountAtStart how often any network link had been cut when the call began
    */
   private void keepAlive(
       Host host,

@@ -43,7 +43,10 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   private final World world;
   private final Host host;
   private final NodeRuntime runtime;
+
+  /** The node's router, with an executor and timers that stop when the simulated process ends. */
   private final RouterProcess process;
+
   private final StateStore store;
   private final NodeAgent agent;
   private @Nullable ClusterState state;
@@ -148,6 +151,9 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
             });
   }
 
+  /**
+   * Starts a second driver. A coverage mark records that the simulation has reached this situation.
+   */
   void startExtraDriver() {
     if (extraDriver == null && state != null && !process.hasEnded()) {
       world
@@ -180,7 +186,7 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
   @Override
   public CompletableFuture<NodeStatus> status() {
     // The argument omits the checksums of the replicas' state.
-    return runtime.status(false);
+    return runtime.status(/* stateHash= */ false);
   }
 
   @Override

@@ -28,7 +28,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Enables failure detection and the planner in a simulation, checks both, and reports when they
  * have converged. The planner places replicas and leaders one step at a time, and runs in the
- * driver (the control loop on the metadata group's leader).
+ * driver (the control loop on the metadata group's leader). A {@link CoverageMark} counts a
+ * situation that runs should reach.
  */
 public final class SimulatedPlacement {
   /**
@@ -54,9 +55,15 @@ public final class SimulatedPlacement {
    */
   private final NodeConditions conditions;
 
+  /** Checks that no membership change reduces a group's number of live voters. */
   private final VoterChecker voterChecker;
+
+  /** Counts the planner's steps, and checks that each was safe to start. */
   private final PlannerStepChecker stepChecker;
+
+  /** Checks the placement across sites (data centers), or is null if the cluster has none. */
   private final @Nullable SiteChecker siteChecker;
+
   private final List<Runnable> periodicChecks = new ArrayList<>();
   private @Nullable Plan plan;
   private long plannedNanos;

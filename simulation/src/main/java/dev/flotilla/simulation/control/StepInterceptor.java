@@ -60,7 +60,10 @@ public final class StepInterceptor {
   private record Delay(MoveStep step, long nanos, Runnable onDelay) {}
 
   private final World world;
+
+  /** Looks up the moves that the metadata group has recorded. */
   private final MetadataChecker metaChecker;
+
   private final SplittableRandom random;
   private final List<Trigger> triggers = new ArrayList<>();
   private final List<Delay> delays = new ArrayList<>();
@@ -153,6 +156,10 @@ public final class StepInterceptor {
     };
   }
 
+  /**
+   * Returns the move that a metadata write begins or decides, or null. A move that only waits for
+   * its next attempt does not count.
+   */
   private static @Nullable Move moveIn(StateChange change) {
     return change.toTransaction().toProto().getSuccessList().stream()
         .map(RequestOp::getRequestPut)
@@ -177,12 +184,12 @@ public final class StepInterceptor {
       return call.get();
     }
     world.trace().event(process.endpoint(), "move " + step, move.getSource(), move.getTarget(), 0);
-    fire(step, false, move);
+    fire(step, /* afterResponse= */ false, move);
     Supplier<CompletableFuture<T>> callWithTriggers =
         () ->
             call.get()
                 .thenApply(response -> {
-                  fire(step, true, move);
+                  fire(step, /* afterResponse= */ true, move);
                   return response;
                 });
     Delay delay = delays.stream().filter(it -> it.step() == step).findFirst().orElse(null);
@@ -240,7 +247,8 @@ public final class StepInterceptor {
   private <T> CompletableFuture<T> failAsLost() {
     world.coverage().hit(CoverageMark.STEP_DROPPED);
     // The flag marks the request's outcome as unknown.
-    return CompletableFuture.failedFuture(new MetaException(true, "no answer"));
+    return CompletableFuture.failedFuture(
+        new MetaException(/* outcomeUnknown= */ true, "no answer"));
   }
 
   private void replay(RouterProcess process, Supplier<? extends CompletableFuture<?>> call) {

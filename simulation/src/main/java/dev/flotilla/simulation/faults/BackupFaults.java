@@ -50,7 +50,8 @@ record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBacku
       }
       // The amount counts the agent's further writes to the target; 0 disables the fault.
       case AGENT_KILLED -> backups.target().killAgentAfter(fault.amount());
-      // Kill all nodes but one of the group that acknowledges the next write.
+      // Kill all nodes but one of the group that acknowledges the next write. recovery() checks
+      // that the group can be rebuilt from the surviving replica.
       case MAJORITY_LOST ->
           backups
               .recovery()
@@ -79,7 +80,7 @@ record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBacku
       if (follower != leader) {
         world.breakConnection(leader, follower);
         nemesis.cutLinkDuring(fault, follower, leader);
-        // Cut this direction only after the follower has been notified of the broken connection.
+        // Block this direction only after the follower has been notified of the broken connection.
         world
             .timeline()
             .after(

@@ -19,7 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Injects the simulated faults that need a control plane, on behalf of {@link Nemesis}, which
  * schedules all faults. Many of these faults are triggered at a particular step (request) of a move
- * (slot migration). A fault's amount is a parameter whose meaning depends on its kind.
+ * (slot migration). A fault's amount is a parameter whose meaning depends on its kind. An action
+ * wrapped in {@code unlessStopped} is skipped once the run has ended all its faults. Coverage marks
+ * count the situations that the run has reached.
  */
 public final class ControlFaults {
   /** Floods one of a move's slots with writes for the given number of milliseconds. */
@@ -100,7 +102,7 @@ public final class ControlFaults {
       case FULL_TARGET ->
           steps.atNext(
               MoveStep.IMPORT,
-              true,
+              /* afterResponse= */ true,
               move -> {
                 world.coverage().hit(CoverageMark.TARGET_DISK_FULL);
                 injectOnAllReplicas(Kind.DISK_FULL, fault, move.getTarget(), nemesis);
@@ -117,7 +119,10 @@ public final class ControlFaults {
       }
       case CLOCK_SKEW -> skewClocks(fault, nemesis);
       case SATURATED_SLOT ->
-          steps.atNext(MoveStep.BEGIN, false, move -> saturator.start(move, fault.forMillis()));
+          steps.atNext(
+              MoveStep.BEGIN,
+              /* afterResponse= */ false,
+              move -> saturator.start(move, fault.forMillis()));
       default -> throw new IllegalArgumentException(fault + " needs no control plane");
     }
   }

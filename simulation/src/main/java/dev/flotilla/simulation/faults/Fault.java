@@ -13,8 +13,8 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
 
   /**
    * The kinds of faults, each with the meaning of {@link Fault#amount}. A move is a slot migration,
-   * whose requests are called steps, and the driver is the control loop on the metadata group's
-   * leader.
+   * whose requests are called steps. The driver is the control loop that runs moves and other
+   * topology changes, on the metadata group's leader.
    */
   public enum Kind {
     KILL,

@@ -131,7 +131,8 @@ public record FaultPlanner(
 
   /**
    * Generates the faults for a cluster that spans several sites (data centers). One fault always
-   * makes a site unavailable, often for longer than all placement timeouts.
+   * makes a site unavailable, often for longer than all placement timeouts. {@code SITE_CUT}
+   * partitions the site from the others, and {@code SITE_DEATH} destroys its machines.
    */
   public List<Fault> generateForSites(Set<Kind> allowed) {
     List<Fault> faults = new ArrayList<>();

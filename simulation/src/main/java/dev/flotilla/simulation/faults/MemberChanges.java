@@ -16,7 +16,8 @@ import java.util.List;
 
 /**
  * Simulates an operator's manual Raft membership changes. A group keeps at least three voters, and
- * at most as many as there are nodes.
+ * at most as many as there are nodes. The {@link World} is the simulated cluster. It keeps a trace
+ * of the run's events, and counts the situations that the run has reached (coverage marks).
  */
 record MemberChanges(World world) {
   private static final int MIN_VOTERS = 3;

@@ -81,7 +81,7 @@ public final class Nemesis {
     Host host = victim(fault);
     switch (fault.kind()) {
       case POWER_LOSS_OF_ALL -> {
-        world.hosts().forEach(each -> each.losePower(false));
+        world.hosts().forEach(each -> each.losePower(/* silently= */ false));
         afterDuration(fault, () -> world.hosts().forEach(Host::start));
       }
       case PARTITION -> partition(fault, 0);
@@ -89,6 +89,7 @@ public final class Nemesis {
         world.network().setConditions(faultyLinks(fault.amount()));
         afterDuration(fault, () -> world.network().setConditions(normalLinks));
       }
+      // Asks the group's leader to add, remove or replace a member.
       case MEMBERS -> new MemberChanges(world).requestChange(fault);
       case BALANCER_RESTART -> {
         List<Balancer> balancers = world.balancers();
@@ -118,7 +119,7 @@ public final class Nemesis {
       // The power fails in the middle of the node's work, after a number of disk modifications.
       case POWER_CUT_INSIDE -> host.diskFaults().cutPowerAfter(fault.amount());
       case PAUSE -> host.pause(fault.forMillis() * NANOS_PER_MILLI);
-      case ISOLATE -> isolate(fault, host, true, true);
+      case ISOLATE -> isolate(fault, host, /* inbound= */ true, /* outbound= */ true);
       case STRAND -> isolateWithBalancer(fault, host);
       case ONE_WAY -> isolate(fault, host, fault.amount() == 0, fault.amount() != 0);
       case BRIDGE -> partition(fault, host.id());
@@ -262,7 +263,8 @@ public final class Nemesis {
     int period = Math.max(1, fault.amount());
     Fault once = new Fault(Fault.Kind.ISOLATE, fault.atMillis(), period, host.id(), 0, 0);
     for (int at = 0; at < fault.forMillis(); at += 2 * period) {
-      world.afterMillis(at, unlessStopped(() -> isolate(once, host, true, true)));
+      world.afterMillis(
+          at, unlessStopped(() -> isolate(once, host, /* inbound= */ true, /* outbound= */ true)));
     }
   }
 
@@ -279,7 +281,7 @@ public final class Nemesis {
         500 * severity,
         3_000 * severity,
         20_000_000L * severity,
-        false);
+        /* ordered= */ false);
   }
 
   private void transfer(Fault fault, Host host) {

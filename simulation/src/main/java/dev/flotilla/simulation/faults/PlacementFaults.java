@@ -13,7 +13,12 @@ import java.util.function.IntConsumer;
 /**
  * Injects the simulated faults that exercise failure detection and the automatic placement of
  * replicas and leaders. Both run in the driver, the control loop on the metadata group's leader. A
- * site is a data center, and a fault's amount is its kind-specific parameter.
+ * site is a data center, a cut is a network partition, and a fault's amount is its kind-specific
+ * parameter.
+ *
+ * @param world the simulated time, network and hosts (the nodes' machines); its coverage marks
+ *     count the situations that a run reaches
+ * @param nemesis schedules the run's faults, and ends each after its duration
  */
 record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   private static final long NANOS_PER_MILLI = 1_000_000L;

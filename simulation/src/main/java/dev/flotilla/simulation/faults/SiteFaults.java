@@ -11,10 +11,12 @@ import java.util.function.IntPredicate;
 
 /**
  * Injects the simulated faults that partition, slow down or destroy a whole site (data center). A
- * fault's amount is the other site of a cut link, or the added round-trip time in milliseconds.
+ * cut link delivers no messages. A fault's {@code amount} is the other site for {@code
+ * SITE_LINK_CUT}, and the added round-trip time in milliseconds for {@code SITE_SLOW}.
  *
  * @param world the simulated hosts and network, whose coverage marks count the situations that a
  *     run reaches
+ * @param operator the simulated administrator, who reconfigures the cluster
  * @param nemesis the general fault injector, which undoes a fault after its duration
  */
 record SiteFaults(World world, Operator operator, Nemesis nemesis) {

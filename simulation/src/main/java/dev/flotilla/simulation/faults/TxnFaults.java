@@ -50,6 +50,10 @@ public final class TxnFaults implements RequestFilter {
           .setMessage("the connection was lost")
           .build();
 
+  /**
+   * A fault that waits for a particular step, and the nemesis: the simulation's fault injector, as
+   * in Jepsen.
+   */
   private record ArmedFault(Fault fault, Nemesis nemesis) {}
 
   private final World world;
@@ -137,13 +141,16 @@ public final class TxnFaults implements RequestFilter {
             if (faultPercent > 0 && TxnStep.LARGE.contains(step)) {
               staleSteps.afterResponse(request.build());
             }
-            triggerArmedFault(step, true, from, () -> onReply.accept(reply));
+            triggerArmedFault(step, /* afterResponse= */ true, from, () -> onReply.accept(reply));
           } else {
             onReply.accept(reply);
           }
         };
     triggerArmedFault(
-        step, false, from, () -> sendWithFaults(step, from, request.build(), onResponse, send));
+        step,
+        /* afterResponse= */ false,
+        from,
+        () -> sendWithFaults(step, from, request.build(), onResponse, send));
   }
 
   /**
@@ -249,8 +256,8 @@ public final class TxnFaults implements RequestFilter {
   }
 
   /**
-   * Checks that cleanup steps may use the disk's reserve, the minimum free space that ordinary
-   * writes must leave.
+   * Checks that cleanup steps, which abort a transaction or remove its locks or commit decision,
+   * may use the disk's reserve: the free space that other writes must leave.
    */
   private void checkDiskReserve(TxnStep step, int node, Reply reply) {
     if (!step.isCleanup()) {

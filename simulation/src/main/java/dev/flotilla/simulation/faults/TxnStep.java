@@ -44,12 +44,13 @@ public enum TxnStep {
   public static final List<TxnStep> LARGE = List.copyOf(EnumSet.range(LEASE, LARGE_RESOLVE));
 
   /**
-   * The number of {@link Fault#amount} values that encode an ordinary step. Each step has two:
-   * before its request is sent, and when its response arrives.
+   * The number of values that {@link #encode} returns for ordinary steps. A {@link Fault} selects
+   * its step by such a value. Each step has two: before its request is sent, and when its response
+   * arrives.
    */
   public static final int ORDINARY_ENCODINGS = 2 * ORDINARY.size();
 
-  /** The coverage mark to record when a process is killed at this step. */
+  /** The counter that shows whether the simulation has ever killed a process at this step. */
   final CoverageMark crashMark;
 
   TxnStep(CoverageMark crashMark) {

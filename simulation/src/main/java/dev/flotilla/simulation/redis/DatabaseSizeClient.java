@@ -103,7 +103,7 @@ final class DatabaseSizeClient {
     idle = false;
     // "Long-lived" keeps the connection open after sending. False disables stale reads.
     SimulatedRedisPort.Connection connection =
-        ports.get(random.nextInt(ports.size())).connectLongLived(false);
+        ports.get(random.nextInt(ports.size())).connectLongLived(/* readsStale= */ false);
     connection.send(
         List.of(SELECT),
         selected -> {
@@ -115,6 +115,8 @@ final class DatabaseSizeClient {
               List.of(command),
               replies -> {
                 String reply = replies.isEmpty() ? "" : RedisText.of(replies.getFirst());
+                // Add the reply to the trace by which runs are compared. The 0 attributes it to no
+                // node.
                 world.trace().event(0, "dbsize", certainKeys, uncertainKeys, reply.hashCode());
                 idle = true;
                 onReply.accept(reply);

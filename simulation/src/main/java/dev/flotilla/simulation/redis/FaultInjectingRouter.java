@@ -72,8 +72,8 @@ record FaultInjectingRouter(
   }
 
   /**
-   * Sends a step of a large transaction, and shortens half of the requested leases, as a wrong
-   * clock would.
+   * Sends a step (one request) of a large transaction, and shortens half of the leases requested
+   * for its locks, as a wrong clock would.
    */
   @Override
   public CompletableFuture<GroupAnswer> executeStep(StepRequest step, CallOptions options) {
@@ -83,7 +83,8 @@ record FaultInjectingRouter(
       if (command.getLargeStep().getLeaseMillis() > 0 && random.nextBoolean()) {
         command.getLargeStepBuilder().setLeaseMillis(random.nextInt(MAX_SHORT_LEASE_MILLIS));
         return router.executeStep(
-            StepRequest.of(command, step.slot(), false), maybeShortenTimeout(options));
+            StepRequest.of(command, step.slot(), /* largeAnswer= */ false),
+            maybeShortenTimeout(options));
       }
     }
     return router.executeStep(step, maybeShortenTimeout(options));

@@ -166,7 +166,7 @@ final class FieldExpiryClients {
           }
           hash.fields.stream()
               .filter(field -> names.contains(field.name))
-              .forEach(field -> observe(field, true, began));
+              .forEach(field -> observe(field, /* isPresent= */ true, began));
         },
         "MULTI",
         "DEL " + copy,

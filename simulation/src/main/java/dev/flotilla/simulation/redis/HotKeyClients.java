@@ -13,7 +13,8 @@ import java.util.stream.IntStream;
  * Checks that large jobs (Redis commands that run as multi-step transactions with two-phase
  * locking) neither starve nor deadlock in a simulation without faults. Small commands continuously
  * write a few keys, while each balancer runs large jobs on the same keys. Every large job must
- * succeed within a time limit, and so must writes to an unrelated key.
+ * succeed within a time limit, and so must writes to an unrelated key. A coverage mark records that
+ * the run has reached this situation.
  */
 final class HotKeyClients {
   private static final int WRITERS = 4;
@@ -81,7 +82,7 @@ final class HotKeyClients {
   private void disconnectDuringJob(SimulatedRedisPort port, String prefix) {
     // The client of a long-lived connection keeps its sending side open after its commands. Here
     // and below, false disables stale reads.
-    SimulatedRedisPort.Connection connection = port.connectLongLived(false);
+    SimulatedRedisPort.Connection connection = port.connectLongLived(/* readsStale= */ false);
     inFlight++;
     connection.sendForLastReply(List.of(LargeJobClients.setAll(prefix)), _ -> {});
     // Close when the job sends its next request to a group.
@@ -89,7 +90,7 @@ final class HotKeyClients {
     world.afterMillis(
         OTHER_KEY_TIMEOUT_MILLIS,
         () ->
-            port.connectLongLived(false)
+            port.connectLongLived(/* readsStale= */ false)
                 .sendForLastReply(
                     List.of("GET " + prefix + 0),
                     value -> {
@@ -107,7 +108,7 @@ final class HotKeyClients {
         random.nextBoolean()
             ? "SET " + key + " 1"
             : "MSET hot:%s 1 %s 1".formatted(random.nextInt(LargeJobClients.KEYS), key);
-    port.connectLongLived(false)
+    port.connectLongLived(/* readsStale= */ false)
         .sendForLastReply(
             List.of(line),
             _ -> {
@@ -127,7 +128,7 @@ final class HotKeyClients {
     world.afterMillis(
         pauseMillis,
         () ->
-            port.connectLongLived(false)
+            port.connectLongLived(/* readsStale= */ false)
                 .sendForLastReply(
                     lines,
                     last -> {

@@ -171,7 +171,8 @@ final class LargeJobClients {
 
   /**
    * An experiment in which a large job removes a key's TTL at about the time the key expires. The
-   * key may then become due under an intent (the job's lock and pending write).
+   * expiry time may then pass while the key has an intent (the job's lock and pending write). A
+   * coverage mark records that the run has reached this case.
    */
   private final class PersistRace {
     private final String prefix;
@@ -280,7 +281,7 @@ final class LargeJobClients {
     inFlight++;
     ports
         .get()
-        .connectLongLived(false)
+        .connectLongLived(/* readsStale= */ false)
         .sendForLastReply(
             Stream.concat(Stream.of("SELECT " + database), lines.stream()).toList(),
             reply -> {

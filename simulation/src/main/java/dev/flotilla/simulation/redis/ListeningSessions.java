@@ -78,6 +78,8 @@ final class ListeningSessions {
   void begin() {
     pollListeners();
     SimulatedRedisPort port = pick(ports);
+    // If keyspace notifications are off, ensureNotifications starts enabling them and returns
+    // false.
     if (inFlight >= MAX_IN_FLIGHT || !port.ensureNotifications(FLAGS)) {
       return;
     }

@@ -12,10 +12,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Generates random steps (commands, MULTIs and scripts) on the keys of a {@link RedisKeySet}, each
- * with its effect on the reference model. No value is written twice. In the command text, {@code ^}
- * stands for a space, and an argument starting with {@code ~} is padded so that a few elements fill
- * a page of a collection's B+tree.
+ * Generates random steps (commands, MULTIs and scripts) on the keys of a {@link RedisKeySet}. Each
+ * step has an effect: a function that applies the step to an in-memory reference model, and returns
+ * the expected reply. No value is written twice. In the command text, {@code ^} stands for a space,
+ * and an argument starting with {@code ~} is padded so that a few elements fill a page of a
+ * collection's B+tree.
  */
 final class RedisStepGenerator {
   /** The number of distinct hash fields or set members, which is more than fit in the root page. */

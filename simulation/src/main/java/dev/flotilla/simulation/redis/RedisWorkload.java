@@ -71,7 +71,8 @@ public final class RedisWorkload {
     this.world = world;
     this.random = random;
     this.generator = new RedisStepGenerator(random.split());
-    // The arbitrary ids select independent random generators.
+    // The arbitrary ids select independent random generators. With "stale", a connection accepts
+    // stale reads.
     this.counters =
         new CounterSessions(
             world,
@@ -198,12 +199,14 @@ public final class RedisWorkload {
     SimulatedRedisPort.Connection connection = ports.get(random.nextInt(ports.size())).connect();
     if (keySets.isEmpty() || keySets.getLast().isFull()) {
       keySets.add(new RedisKeySet(keySets.size()));
+      // The first step fills the key set's collections with several pages of elements.
       send(connection, keySets.getLast(), List.of(generator.fill(keySets.getLast())));
       return;
     }
     RedisKeySet keySet = keySets.getLast();
     int kind = random.nextInt(20);
     if (kind == 0) {
+      // Create a multi-page list with a short TTL, which no step of the history accesses.
       exchange(connection, generator.expiringList(keySet), _ -> {});
       stalledPipelines.begin(ports.get(random.nextInt(ports.size())));
     } else if (kind < 4) {
@@ -393,7 +396,8 @@ public final class RedisWorkload {
 
   /**
    * Audits the stored data, adds it as a read to each key set's history of steps, and returns the
-   * keys that have parts.
+   * keys that have parts. {@code checkParts} counts a key's parts, and fails if any is missing or
+   * orphaned.
    */
   private List<String> check(
       Collection<StateMachine> groups, String where, long beganNanos, long endedNanos) {

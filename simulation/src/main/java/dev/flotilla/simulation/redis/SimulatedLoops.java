@@ -66,6 +66,10 @@ final class SimulatedLoops {
       return process.after(delayNanos, () -> execute(task));
     }
 
+    /**
+     * Delays the task randomly, as a real loop does by first processing the network input that has
+     * already arrived.
+     */
     @Override
     public void afterPendingInput(Runnable task) {
       var _ = after(random.nextInt(MAX_LAG_NANOS / 10), task);

@@ -47,9 +47,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Redis server of one simulated balancer: the production engine, with up to four event loops
- * and in-memory connections that skip RESP encoding. A large job is a command that runs as a
- * multi-step transaction with two-phase locking, and keeps its locks by renewing a lease.
+ * The Redis server of one simulated balancer: the production engine that executes Redis commands,
+ * with up to four event loops and in-memory connections that skip RESP encoding. Ordinarily,
+ * commands run in batches as optimistic transactions. A large job is a command that instead runs in
+ * several steps (requests) with two-phase locking, and keeps its locks by renewing a lease.
+ * Coverage marks count the situations that a simulation run has reached.
  */
 final class SimulatedRedisPort {
   private static final int MAX_SCRIPT_NANOS = 2_000_000;
@@ -78,6 +80,8 @@ final class SimulatedRedisPort {
   private final World world;
   private final RedisEngine engine;
   private final SimulatedLoops loops;
+
+  /** The services that the connections of one event loop share, for each loop. */
   private final List<SessionContext> sessions = new ArrayList<>();
 
   private final SplittableRandom clientRandom;
@@ -194,23 +198,23 @@ final class SimulatedRedisPort {
   }
 
   Connection connect() {
-    return new Connection(false, false);
+    return new Connection(/* readsStale= */ false, /* isLongLived= */ false);
   }
 
   /** Opens a long-lived connection, which the client never half-closes. */
   Connection connectLongLived(boolean readsStale) {
-    return new Connection(readsStale, true);
+    return new Connection(readsStale, /* isLongLived= */ true);
   }
 
   /** Opens a long-lived RESP3 connection with CLIENT TRACKING ON. */
   Connection connectWithTracking() {
-    Connection connection = new Connection(clientRandom.nextBoolean(), true);
+    Connection connection = new Connection(clientRandom.nextBoolean(), /* isLongLived= */ true);
     connection.version = RespVersion.RESP3;
     TrackingMode mode =
         new TrackingMode(
             TrackingMode.Scope.ALL_READS,
             new TreeSet<>(ByteString.unsignedLexicographicalComparator()),
-            false);
+            /* noLoop= */ false);
     connection.loop.execute(() -> {
       var _ = connection.session.tracking().turnOn(mode, null);
     });

@@ -77,7 +77,10 @@ final class StoredTrees implements KeyView {
     return stored.size();
   }
 
-  /** Returns the key's contents in the representation of {@link RedisModel}. */
+  /**
+   * Returns the key's contents as strings, for comparison with {@link RedisModel}, the simulator's
+   * reference model of Redis.
+   */
   List<String> elements(String name) {
     ByteString key = ByteString.copyFromUtf8(name);
     Item item = get(key);
@@ -102,6 +105,10 @@ final class StoredTrees implements KeyView {
     };
   }
 
+  /**
+   * Copies a stream into the reference model, which stores it as a hash, and returns that hash's
+   * fields.
+   */
   private List<String> fieldsOf(TreeStream stream, String name) {
     StreamModel copy = new StreamModel(new RedisModel(), name);
     copy.setAdded(StreamHeader.decode(stream.header()).entriesAdded());

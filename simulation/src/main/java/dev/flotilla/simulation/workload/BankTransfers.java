@@ -79,6 +79,7 @@ public final class BankTransfers {
         caller,
         accounts,
         found -> {
+          // The list is empty if the read failed.
           if (!found.isEmpty()) {
             List<String> problems =
                 audit.apply(balances(key -> TxnOps.text(found.get(accounts.indexOf(key)))));

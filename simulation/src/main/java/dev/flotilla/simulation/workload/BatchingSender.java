@@ -29,6 +29,7 @@ final class BatchingSender {
   BatchingSender(World world, KeyHistory history) {
     this.world = world;
     this.history = history;
+    // The arbitrary id selects an independent random generator.
     random = world.randomStream(23_000, 0);
   }
 
@@ -49,6 +50,7 @@ final class BatchingSender {
     List<CompletableFuture<KvAnswer>> responses = router.executeAll(batch, options);
     for (int i = 0; i < batch.size(); i++) {
       if (i != position && batch.get(i) instanceof KvRequest.Write add) {
+        // world.check() records a Violation, which the future would otherwise swallow.
         var _ = responses.get(i).thenAccept(response -> world.check(() -> check(add, response)));
       }
     }

@@ -34,7 +34,10 @@ final class CacheReader extends SequentialClient {
   private static final long LONG_ROUND_TRIP_NANOS = 25_000_000;
 
   private final KeyHistory history;
+
+  /** Checks that a cached record comes from the group that serves its slot. */
   private final SlotOwnership slotOwnership;
+
   private final List<ByteString> hotKeys = new ArrayList<>();
 
   /** The number of changes in the history at earlier times, keyed by time. */
@@ -75,6 +78,7 @@ final class CacheReader extends SequentialClient {
     });
   }
 
+  /** Reads linearizably. Coverage marks record which situations the simulation has reached. */
   private void read(RouterProcess process, List<ByteString> keys) {
     long since = history.changeCount();
     int ownershipChanges = slotOwnership.changeCount();

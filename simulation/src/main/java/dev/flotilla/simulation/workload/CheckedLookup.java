@@ -29,7 +29,7 @@ final class CheckedLookup extends Lookup {
    */
   CheckedLookup(
       World world, RouterProcess process, List<ByteString> keys, Consumer<CheckedLookup> check) {
-    super(keys, true);
+    super(keys, /* atomic= */ true);
     this.world = world;
     this.process = process;
     this.size = keys.size();
@@ -56,6 +56,7 @@ final class CheckedLookup extends Lookup {
         .trace()
         .event(
             process.endpoint(), "cached read", size, record(0).changeRevision(), rollCallsAtStart);
+    // The simulator records a failed check, instead of letting it throw into the cache's code.
     world.check(() -> {
       check.accept(this);
       for (int i = 0; i < size; i++) {

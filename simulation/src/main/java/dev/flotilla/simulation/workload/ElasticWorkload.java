@@ -52,7 +52,12 @@ public final class ElasticWorkload extends Workload {
   private static final int SATURATING_WRITERS = 12;
   private static final int MAX_SATURATING_WRITES = 900;
 
+  /**
+   * Rebuilds the cluster state, including the moves, from the metadata group's log, and checks each
+   * change.
+   */
   private final MetadataChecker metaChecker;
+
   private final KvWorkload kvWorkload;
   private final MvccWorkload mvccWorkload;
   private final List<SequentialClient> clients = new ArrayList<>();
@@ -79,6 +84,7 @@ public final class ElasticWorkload extends Workload {
             world,
             plan.resized(hasKeyspace && usesKeyspace ? 1 : 0, plan.operations()),
             hasKeyspace ? List.of(Topology.KEYSPACE) : List.of());
+    // Here and below, an arbitrary id selects an independent random generator.
     SplittableRandom random = world.randomStream(9_900, 0);
     clients.addAll(kvWorkload.clients());
     clients.addAll(mvccWorkload.clients());
@@ -100,6 +106,7 @@ public final class ElasticWorkload extends Workload {
 
   @Override
   public void addCacheReaders() {
+    // These clients check the balancers' read caches.
     clients.addAll(kvWorkload.newCacheReaders());
   }
 
@@ -252,7 +259,7 @@ public final class ElasticWorkload extends Workload {
     int ttlMillis = saturatingWrites % 3 == 1 ? 0 : 1 + saturatingWrites % 100;
     KvRequest write =
         saturatingWrites % 3 == 0
-            ? KeyWrites.delete(key, Conditions.NONE, false)
+            ? KeyWrites.delete(key, Conditions.NONE, /* returnValue= */ false)
             : KeyWrites.put(key, new byte[100], Conditions.NONE, ttlMillis);
     var _ =
         process
@@ -275,6 +282,8 @@ public final class ElasticWorkload extends Workload {
 
   @Override
   public void beginFinalRead() {
+    // At the end of a run, all keys are read once more, and the watch client stops its random
+    // disconnects.
     kvWorkload.beginFinalRead();
     mvccWorkload.beginFinalRead();
     watch.stayConnected();

@@ -44,6 +44,7 @@ final class GroupRequests {
   void send(Request request, int attempts, Consumer<@Nullable Reply> done) {
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
     int node = leader == 0 || attempts == 1 ? anyNode() : leader;
+    // The last callback runs if no reply arrives in time.
     balancer.<Reply>call(
         reply -> balancer.send(node, request.toBuilder().setGroup(group), reply),
         request.getTimeoutMillis() + GRACE_MILLIS,

@@ -28,7 +28,8 @@ import java.util.TreeMap;
  * A simulated client that watches the keys recorded in {@link KeyHistory} across all groups, using
  * the production {@link KeyWatches}. The client occasionally disconnects and resumes from its
  * position (the next log index of each group) through a random balancer. Each key's changes must
- * arrive once and in order, unless the watch reports a gap.
+ * arrive once and in order, unless the watch reports a gap. Coverage marks count the situations
+ * that a simulation run has reached.
  */
 final class KeyWatchClient implements KeyWatch.Listener {
   private static final String RULE = "a watch has each change of a key once, in order";

@@ -59,7 +59,10 @@ public final class KvWorkload extends Workload {
   private static final ByteString WATCHED_PREFIX = KeyHistory.CHECKED_PREFIX;
 
   final KeyHistory keyHistory = new KeyHistory();
+
+  /** Checks that each group serves only its own slots. */
   final SlotOwnership slotOwnership;
+
   final TxnChecker txnChecker;
   private final WorkloadPlan plan;
   private final Recorder recorder;
@@ -81,6 +84,7 @@ public final class KvWorkload extends Workload {
             () -> world.timeline().nowNanos(),
             new Recorder.Bounds(plan.clients() + FINAL_READERS, 400));
     Operations operations = new Operations(plan, recorder, world.plan().raft().leaseReads());
+    // Reports immediately if a read misses a write that was acknowledged before the read began.
     ReadFreshnessCheck freshnessCheck = new ReadFreshnessCheck(world::report);
     for (int i = 0; i < plan.clients(); i++) {
       clients.add(
@@ -121,8 +125,8 @@ public final class KvWorkload extends Workload {
         // Any revision may be reported as compacted, because a replica loses its change history on
         // restart.
         _ -> true,
-        // The coverage marks for a long poll that returned, and for changes that a replica no
-        // longer had.
+        // The coverage marks (counters of situations that a run should reach) for a long poll that
+        // returned, and for changes that a replica no longer had.
         CoverageMark.CHANGES_AWAITED,
         CoverageMark.CHANGES_FORGOTTEN);
   }

@@ -74,6 +74,7 @@ final class ListAppends {
           done.accept(found);
         };
     if (keys.size() > 1) {
+      // Read the keys atomically. The result is empty if the read failed.
       TxnOps.snapshot(caller, keys, record);
     } else {
       caller.send(

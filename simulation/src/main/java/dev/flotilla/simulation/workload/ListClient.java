@@ -54,7 +54,9 @@ final class ListClient extends SequentialClient {
         new MergingScan(balancer.router(), environment.ticker(), environment.timer());
     balancer.<KvAnswer>call(
         reply -> {
-          var _ = scan.page(new KvRequest.Scan(range, limit, true), OPTIONS).thenAccept(reply);
+          var _ =
+              scan.page(new KvRequest.Scan(range, limit, /* withValues= */ true), OPTIONS)
+                  .thenAccept(reply);
         },
         TIMEOUT_MILLIS,
         response -> world.check(() -> onPage(response, limit)),

@@ -115,6 +115,8 @@ final class MvccClient extends SequentialClient {
             marks.hit(CoverageMark.COMMAND_UNKNOWN);
           } else {
             completedCount++;
+            // The simulator records a Violation instead of letting it propagate into the code under
+            // test.
             world.check(() -> check.accept(reply, before));
           }
           done.run();

@@ -73,6 +73,7 @@ public final class MvccWorkload extends Workload {
       MvccModel model, ByteString key, ByteString rangeEnd) {
     return new GroupWatcher.Expectation(
         (from, next) -> model.events(from, next, key, rangeEnd),
+        // No field of a received event is removed before the comparison.
         UnaryOperator.identity(),
         revision -> revision < model.compacted(),
         // These marks record that the run covered a long poll for new events, and a watcher whose

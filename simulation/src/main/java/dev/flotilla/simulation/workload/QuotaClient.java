@@ -96,6 +96,7 @@ final class QuotaClient extends SequentialClient {
     String prefix = random.nextBoolean() ? TENANT_PREFIX : ADJACENT_PREFIXES.get(random.nextInt(2));
     KvRequest.Write write =
         KeyWrites.put(Operations.bytes(prefix + operations), new byte[50], Conditions.NONE, 0);
+    // world.check records any Violation as the failure of the simulation run.
     var _ =
         send(write).thenAccept(response -> world.check(() -> recordOutcome(write.key(), response)));
     scheduleNext();

@@ -131,6 +131,7 @@ final class SimulatedClient extends SequentialClient {
   private void attempt(Call call, int balancerIndex, int attempt) {
     Balancer balancer = world.balancers().get(balancerIndex % world.balancers().size());
     CallOptions options = new CallOptions(CALL_TIMEOUT_NANOS, call.identity());
+    // The last callback runs if no response arrives in time.
     balancer.<KvAnswer>call(
         reply ->
             sender.send(balancer.router(), call.operation().request(), options).thenAccept(reply),
@@ -161,6 +162,7 @@ final class SimulatedClient extends SequentialClient {
       return;
     }
     marks.hitIf(attempt > 1, CoverageMark.CLIENT_RETRY_APPLIED);
+    // Later conditional writes to the key will expect this revision.
     operations.recordRevision(call.operation().key(), response);
     freshnessCheck.checkResponse(call.operation().key(), call.newestAtStart(), response);
     recordCoverage(call, response);

@@ -15,9 +15,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * A transactional workload that moves a token between two keys, so that the keys are created and
- * deleted while snapshots read them. Exactly one of the keys must exist at any instant after the
- * first move.
+ * A transactional workload that moves a token (a string value) between two keys, so that the keys
+ * are created and deleted while snapshots read them. Exactly one of the keys must exist at any
+ * instant after the first move.
  */
 final class TokenMoves {
   private final List<String> keys;
@@ -80,6 +80,7 @@ final class TokenMoves {
         caller,
         keys,
         found -> {
+          // The list has one response per key, or is empty if the read failed.
           if (!found.isEmpty()
               && found.stream().filter(KvAnswer.Found.class::isInstance).count() != 1) {
             throw new Violation("a snapshot shows one instant", "the token's keys are " + found);

@@ -111,13 +111,13 @@ final class TxnCaller {
       Balancer to = world.balancers().get(balancer++ % world.balancers().size());
       int millis = TIMEOUT_MILLIS.get(random.nextInt(TIMEOUT_MILLIS.size()));
       CallOptions options = new CallOptions(millis * 1_000_000L, identity);
-      // Run callbacks as separate events, because a future would swallow the exception that reports
-      // a violated invariant.
+      // Handle the response as a separate event, because a future would swallow the exception that
+      // reports a violated invariant. The last callback runs if no response arrives in time.
       to.<KvAnswer>call(
           reply -> to.router().execute(request, options).thenAccept(reply),
           millis + GRACE_MILLIS,
           response -> world.timeline().after(0, () -> onResponse(response)),
-          () -> onFailure(true));
+          () -> onFailure(/* unknown= */ true));
     }
 
     private void onResponse(KvAnswer response) {

@@ -75,7 +75,7 @@ final class TxnOps {
   }
 
   static Command delete(String key, Condition condition) {
-    return KeyWrites.delete(Operations.bytes(key), condition, false).message();
+    return KeyWrites.delete(Operations.bytes(key), condition, /* returnValue= */ false).message();
   }
 
   static Command add(String key, long delta, long min) {

@@ -35,7 +35,13 @@ public final class TxnWorkload {
   private final KeyHistory history;
   private final ListAppends lists;
   private final BankTransfers bank;
+
+  /**
+   * Transactions that delete one of two keys and create the other, so that exactly one of them
+   * holds a value (the token).
+   */
   private final TokenMoves token;
+
   private final List<BiConsumer<TxnCaller, Runnable>> weightedKinds = new ArrayList<>();
   private final List<Client> clients = new ArrayList<>();
   private final List<SequentialClient> auxiliaryClients = new ArrayList<>();

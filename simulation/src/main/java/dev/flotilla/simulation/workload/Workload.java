@@ -16,7 +16,13 @@ public abstract sealed class Workload permits ElasticWorkload, KvWorkload, MvccW
   private static final int MAX_BURST_WRITES = 90;
 
   final World world;
+
+  /**
+   * The clients that each follow one group's change events, and check that every event arrives once
+   * and in order.
+   */
   final List<GroupWatcher> watchers = new ArrayList<>();
+
   private int bursts;
 
   Workload(World world) {

@@ -130,6 +130,7 @@ public final class WriteChain {
     KvRequest put =
         KeyWrites.put(write.key().toByteArray(), write.value().toByteArray(), Conditions.NONE, 0);
     Balancer balancer = world.balancers().get(random.nextInt(world.balancers().size()));
+    // The last callback runs if no response arrives in time.
     balancer.<KvAnswer>call(
         reply -> {
           var _ = balancer.router().execute(put, CallOptions.DEFAULT).thenAccept(reply);

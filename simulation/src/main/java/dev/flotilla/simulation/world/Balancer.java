@@ -81,7 +81,7 @@ public final class Balancer {
 
   /** Kills the process and starts another one, without any state. */
   public void restart() {
-    restart(true);
+    restart(/* withCorrectTable= */ true);
   }
 
   /** Returns whether the balancer was started with the same slot table as the nodes. */
@@ -95,7 +95,7 @@ public final class Balancer {
    * following slot migrations.
    */
   public void restartWithWrongSlotTable() {
-    restart(false);
+    restart(/* withCorrectTable= */ false);
   }
 
   private void restart(boolean withCorrectTable) {
@@ -143,8 +143,8 @@ public final class Balancer {
   }
 
   /**
-   * Periodically polls the leaders for their groups' members, in a cluster without a metadata
-   * group.
+   * Periodically asks each host (simulated machine) for the members of the groups that its node
+   * leads. Used in a cluster without a metadata group.
    */
   private void pollMembers(RouterProcess current) {
     world.hosts().forEach(host -> host.reportMembers(current.router()::learn));

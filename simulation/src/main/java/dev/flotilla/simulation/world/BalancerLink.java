@@ -30,8 +30,14 @@ final class BalancerLink implements NodeChannel {
 
   private record Pending(int group, boolean command, Consumer<Reply> onReply) {}
 
+  /**
+   * The simulation run. Its observer checks invariants, and {@code check} records their violations.
+   */
   private final World world;
+
+  /** The simulated balancer or node process that sends the requests. */
   private final RouterProcess process;
+
   private final int senderId;
   private final int node;
   private final TreeMap<Long, Pending> pending = new TreeMap<>();
@@ -102,7 +108,7 @@ final class BalancerLink implements NodeChannel {
 
   void send(Request.Builder request, Consumer<Reply> onReply) {
     if (!inUse) {
-      onReply.accept(failureReply(ErrorCode.ERROR_CODE_UNAVAILABLE, false));
+      onReply.accept(failureReply(ErrorCode.ERROR_CODE_UNAVAILABLE, /* mayHaveArrived= */ false));
       return;
     }
     boolean command = request.hasCommand();
@@ -143,7 +149,10 @@ final class BalancerLink implements NodeChannel {
           .timeline()
           .after(
               REFUSAL_NANOS + world.network().interSiteLinks().oneWayNanos(node, senderId),
-              () -> complete(id, failureReply(ErrorCode.ERROR_CODE_UNAVAILABLE, false)));
+              () ->
+                  complete(
+                      id,
+                      failureReply(ErrorCode.ERROR_CODE_UNAVAILABLE, /* mayHaveArrived= */ false)));
       return;
     }
     RequestBatch batch = Protobufs.parse(RequestBatch.parser(), bytes);

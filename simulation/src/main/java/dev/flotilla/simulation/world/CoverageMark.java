@@ -18,6 +18,7 @@ public enum CoverageMark {
   TWO_LEADERS_OF_DIFFERENT_TERMS,
   GROUP_WITHOUT_LEADER_FOR_SECONDS,
   TERM_ABOVE_TWENTY,
+  /** An idle group paused its heartbeats. */
   GROUP_QUIESCENT,
   // Replication
   APPEND_REFUSED,
@@ -116,6 +117,7 @@ public enum CoverageMark {
   GROUP_ADDED,
   GROUP_REMOVED,
   EMPTY_GROUP_REMOVED,
+  /** A group's weight, which determines its share of the slots, was changed. */
   WEIGHT_CHANGED,
   /** A group that was being removed became active again. */
   REMOVAL_REVERSED,
@@ -251,7 +253,10 @@ public enum CoverageMark {
   TXN_STEP_CAME_LATE,
   PREPARE_MET_OWN_LOCK,
   LATE_PREPARE_LOCKED_AGAIN,
-  /** A Resolve dropped a lock of a duplicate Prepare, which the decision does not list. */
+  /**
+   * A delayed duplicate of a Prepare locked its keys again under a new lock number. The decision
+   * does not list that number, so a Resolve dropped the lock.
+   */
   LOCK_OF_ANOTHER_NUMBER_DROPPED,
   ATTEMPT_ABORTED,
   ABORT_FOUND_DECISION,

@@ -56,7 +56,10 @@ public final class Host {
   /** The exit code and reason of a process that exited without being killed. */
   public record Exit(int code, String reason) {}
 
-  /** The whole simulation, whose {@code observer()} checks invariants as events occur. */
+  /**
+   * The whole simulation. Its {@code plan()} is the cluster's configuration, and its {@code
+   * observer()} checks invariants as events occur.
+   */
   private final World world;
 
   private final int id;
@@ -143,7 +146,7 @@ public final class Host {
   /** Destroys the machine permanently, without notifying its peers. */
   public void destroy() {
     off = true;
-    losePower(true);
+    losePower(/* silently= */ true);
   }
 
   /** Returns the time since the node started, or 0 while it is down. */
@@ -281,7 +284,7 @@ public final class Host {
       var _ =
           process
               .runtime()
-              .status(false)
+              .status(/* stateHash= */ false)
               .thenAccept(status -> {
                 for (ReplicaStatus replica : status.getReplicasList()) {
                   if (replica.getRole() == Role.ROLE_LEADER && replica.getMembershipSettled()) {
@@ -408,7 +411,7 @@ public final class Host {
   /** Kills the process. All written data survives, even if it was not synced. */
   public void kill() {
     disk.kill();
-    end("killed", true);
+    end("killed", /* notifyPeers= */ true);
   }
 
   /**
@@ -527,14 +530,14 @@ public final class Host {
     }
     if (powerCut) {
       exit = null; // the node may have treated the power cut as an error
-      end("power cut inside a pass", true);
+      end("power cut inside a pass", /* notifyPeers= */ true);
       startLater();
       return Long.MAX_VALUE;
     }
     Exit exited = exit;
     if (exited != null) {
       disk.kill();
-      end("exit " + exited.code() + ", " + exited.reason(), true);
+      end("exit " + exited.code() + ", " + exited.reason(), /* notifyPeers= */ true);
       startLater();
       return Long.MAX_VALUE;
     }
@@ -542,7 +545,10 @@ public final class Host {
     return delay;
   }
 
-  /** Runs a check, or the simulator's own work on the disk, without disk faults. */
+  /**
+   * Runs an invariant check, or the simulator's own work on the disk, without disk faults. A
+   * violation is recorded instead of being thrown into the node's code.
+   */
   public void withoutDiskFaults(Runnable check) {
     diskFaults.setSuspended(true);
     try {

@@ -23,6 +23,8 @@ public final class HostHealthFaults {
    * Called when the driver requests the nodes' status reports. A scheduled stall starts after the
    * reports arrive but before they are evaluated, so that the driver assesses the nodes right after
    * the stall.
+   *
+   * @param timeline the simulation's virtual clock and scheduler
    */
   public void onStatusRequest(Timeline timeline) {
     long nanos = nextStallNanos;

@@ -16,7 +16,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Manages the replicas of a simulated host: those opened when its node starts, and those opened and
- * deleted while it runs.
+ * deleted while it runs. The {@link World} is the simulated cluster. Its observer checks
+ * invariants, its trace logs the run's events, and its coverage marks count the situations that the
+ * run has reached.
  */
 public final class HostReplicas {
   /**
@@ -54,7 +56,8 @@ public final class HostReplicas {
     this.machines = machines;
     for (int group : host.groups()) {
       bootstraps.put(
-          group, new Bootstrap(Membership.ofVoters(world.topology().members(group)), true));
+          group,
+          new Bootstrap(Membership.ofVoters(world.topology().members(group)), /* isNew= */ true));
     }
   }
 
@@ -78,7 +81,8 @@ public final class HostReplicas {
    * docs/internals/hazards.md).
    */
   void onDiskLost() {
-    bootstraps.replaceAll((_, bootstrap) -> new Bootstrap(bootstrap.initialMembers(), false));
+    bootstraps.replaceAll(
+        (_, bootstrap) -> new Bootstrap(bootstrap.initialMembers(), /* isNew= */ false));
   }
 
   /** Returns the replicas that a new process must open. */
@@ -134,7 +138,8 @@ public final class HostReplicas {
   }
 
   private ReplicaSpec spec(int group) {
-    Bootstrap bootstrap = bootstraps.getOrDefault(group, new Bootstrap(Membership.EMPTY, false));
+    Bootstrap bootstrap =
+        bootstraps.getOrDefault(group, new Bootstrap(Membership.EMPTY, /* isNew= */ false));
     return new ReplicaSpec(
         group,
         "g" + group,

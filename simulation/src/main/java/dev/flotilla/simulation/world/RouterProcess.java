@@ -125,6 +125,7 @@ public final class RouterProcess implements Executor {
         }
         to(node);
       });
+      // Requests to a node that is no longer listed fail immediately.
       byNode.forEach((node, link) -> link.setInUse(addresses.containsKey(node)));
     }
 

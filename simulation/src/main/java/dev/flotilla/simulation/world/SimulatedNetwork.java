@@ -41,7 +41,12 @@ public final class SimulatedNetwork {
   /** Records which notable situations have occurred in this run. */
   private final CoverageMarks coverage;
 
+  /**
+   * The latency and bandwidth between sites (data centers). {@code transmit} returns how long a
+   * message takes to cross, including queueing.
+   */
   private final InterSiteLinks interSiteLinks;
+
   private LinkConditions conditions = LinkConditions.RELIABLE;
   private boolean healed;
   private long linkCutCount;

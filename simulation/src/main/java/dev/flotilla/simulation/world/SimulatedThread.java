@@ -11,7 +11,12 @@ final class SimulatedThread {
   /** The simulated duration of a pass, and therefore the minimum time between two passes. */
   private static final long PASS_NANOS = 50_000;
 
+  /**
+   * The simulated machine. Its world is the whole simulation, whose plan is the cluster's
+   * configuration.
+   */
   private final Host host;
+
   private final String name;
 
   /** The id of the deterministic random sequence that supplies this thread's wake-up delays. */

@@ -13,7 +13,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The simulated Raft transport of one node process. Messages are serialized, so that nodes share no
  * objects. The {@link World} is the run's environment, whose observer checks invariants on the
- * messages.
+ * messages. Its {@code check} method records a violated invariant instead of throwing it into the
+ * node's code.
  */
 final class SimulatedTransport implements Transport {
   private final World world;

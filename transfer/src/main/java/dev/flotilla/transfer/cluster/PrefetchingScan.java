@@ -52,7 +52,9 @@ final class PrefetchingScan {
     SlotPages bySlot = needsOrder ? null : new SlotPages(cluster, range);
     this.unorderedPages = bySlot != null && bySlot.isSupported() ? bySlot : null;
     this.nextPage =
-        unorderedPages != null ? null : cluster.send(new KvRequest.Scan(range, PAGE_KEYS, true));
+        unorderedPages != null
+            ? null
+            : cluster.send(new KvRequest.Scan(range, PAGE_KEYS, /* withValues= */ true));
   }
 
   /** Returns the next key, or null at the end of the range. */
@@ -91,7 +93,8 @@ final class PrefetchingScan {
     nextPage =
         start == null
             ? null
-            : cluster.send(new KvRequest.Scan(range.startingAt(start), PAGE_KEYS, true));
+            : cluster.send(
+                new KvRequest.Scan(range.startingAt(start), PAGE_KEYS, /* withValues= */ true));
     page.keys()
         .forEach(key ->
             ready.add(new ScanEntry(key, key.isCollection() ? roots.get(key.name()) : null)));

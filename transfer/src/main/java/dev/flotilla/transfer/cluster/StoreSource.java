@@ -54,7 +54,13 @@ public final class StoreSource implements KeySource {
   private final PrefetchingScan scan;
   private final Mode mode;
   private final LongSupplier expectedKeys;
+
+  /**
+   * Prints which keys are inexact ({@code fail}) or left out ({@code omit}). The export then
+   * continues, but counts as failed.
+   */
   private final CopyReport report;
+
   private final Queue<ByteString> libraries = new ArrayDeque<>();
   private long listedKeys;
   private @Nullable ByteString keyToRetry;

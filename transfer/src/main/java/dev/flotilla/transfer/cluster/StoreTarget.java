@@ -137,7 +137,7 @@ public final class StoreTarget implements KeyTarget {
           key,
           "consumer groups need level %d, which flotilla upgrade finalize brings"
               .formatted(Levels.V0_5),
-          true);
+          /* concernsOnlyThisKey= */ true);
     } else if (value.partBytes() == 0) {
       writes.add(key, put.setRestoredRevision(key.revision()));
     } else if (value.partBytes() <= MAX_SINGLE_REQUEST_BYTES) {

@@ -68,7 +68,10 @@ final class WritePipeline {
   }
 
   private final StoreConnection cluster;
+
+  /** Whether the cluster's version supports transactions. */
   private final boolean hasTransactions;
+
   private final BiConsumer<SourceKey, KvAnswer> responseHandler;
   private final Queue<List<Write>> inFlight = new ArrayDeque<>();
   private final Set<ByteString> pendingKeys = new HashSet<>();

@@ -246,6 +246,7 @@ public final class EtcdCopy {
     if (targetKv == null || targetKv.getLease() != 0) {
       return;
     }
+    // wrote() is whether this copy, rather than another client, created that revision.
     if (writer.wrote(targetKv.getModRevision()) || targetKv.getModRevision() <= prunedUpTo) {
       writer.deleteUnlessChanged(targetKv);
       pass.deleted++;

@@ -99,6 +99,7 @@ public final class EtcdFollower {
     }
   }
 
+  /** Compares both stores, and copies what has changed since {@link #copiedRevision}. */
   private EtcdCopy.Pass synchronise() throws CopyException, InterruptedException {
     EtcdCopy.Pass pass = copy.synchronise(copiedRevision);
     changes += pass.copied + pass.deleted;

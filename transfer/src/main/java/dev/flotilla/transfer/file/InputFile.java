@@ -59,7 +59,7 @@ public final class InputFile implements Closeable {
     boolean isRegular = file != null && !isStandardInput && Files.isRegularFile(file);
     long size = file != null && isRegular ? Files.size(file) : 0;
     if (!readTwice) {
-      return new InputFile(in, () -> in, false, size);
+      return new InputFile(in, () -> in, /* isRepeatable= */ false, size);
     }
     if (file != null && isRegular) {
       in.close();
@@ -68,13 +68,20 @@ public final class InputFile implements Closeable {
       SeekableByteChannel channel = Files.newByteChannel(file);
       long start = channel.position();
       return new InputFile(
-          channel, () -> Channels.newInputStream(channel.position(start)), true, size);
+          channel,
+          () -> Channels.newInputStream(channel.position(start)),
+          /* isRepeatable= */ true,
+          size);
     }
     byte[] start = in.readNBytes(MAX_BUFFERED_BYTES);
     return start.length < MAX_BUFFERED_BYTES
-        ? new InputFile(in, () -> new ByteArrayInputStream(start), true, start.length)
+        ? new InputFile(
+            in, () -> new ByteArrayInputStream(start), /* isRepeatable= */ true, start.length)
         : new InputFile(
-            in, () -> new SequenceInputStream(new ByteArrayInputStream(start), in), false, 0);
+            in,
+            () -> new SequenceInputStream(new ByteArrayInputStream(start), in),
+            /* isRepeatable= */ false,
+            0);
   }
 
   private static InputStream openFile(Path file) {

@@ -47,14 +47,14 @@ public final class JsonTarget implements KeyTarget {
     chunkBytes = 0;
     offset = 0;
     CollectionHeader header = key.value().read(element -> add(key, element));
-    printLine(key, false, header);
+    printLine(key, /* more= */ false, header);
     report.countWritten();
   }
 
   private void add(SourceKey key, Element element) {
     if (chunk.size() == Element.MAX_CHUNK_ELEMENTS
         || (!chunk.isEmpty() && chunkBytes + element.bytes() > Element.MAX_CHUNK_BYTES)) {
-      printLine(key, true, null);
+      printLine(key, /* more= */ true, null);
     }
     chunk.add(element);
     chunkBytes += element.bytes();

@@ -24,15 +24,15 @@ public interface ChangeFeed extends AutoCloseable {
   }
 
   /**
-   * Stops checking the server's command counts for commands that change keys without a
-   * notification, such as FLUSHDB. Called once all keys of source and target must be compared
-   * anyway.
+   * Stops polling the source server's command statistics. A feed may poll them to detect commands
+   * that change keys without a keyspace notification, such as FLUSHDB. That is unnecessary once the
+   * migration must compare all keys with their copies anyway.
    */
   default void ignoreStatistics() {}
 
   /** Discards the changes collected so far, which an upcoming full comparison will find anyway. */
   default void skipToNow() throws InterruptedException {
-    take(true);
+    take(/* upToNow= */ true);
   }
 
   /**

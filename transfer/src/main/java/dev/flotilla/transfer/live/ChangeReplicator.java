@@ -34,13 +34,19 @@ final class ChangeReplicator implements AutoCloseable {
 
   /**
    * Copies and compares batches of keys, and holds the connections to the source and the target.
+   * Its {@code scope} selects the databases and keys to migrate.
    */
   final ShardCopy copy;
 
   final DirtyKeys dirtyKeys;
 
   private final ChangeFeed feed;
+
+  /**
+   * Reports the keys that other clients write in the target, by name only, without their database.
+   */
   private final TargetChanges targetChanges;
+
   private final boolean prunes;
 
   /** The operator's terminal and the clock. */
@@ -288,7 +294,10 @@ final class ChangeReplicator implements AutoCloseable {
         ignoresBackoff);
   }
 
-  /** Compares all keys while the application writes. Missed changes abort the verification. */
+  /**
+   * Compares all keys in one scan, a {@link KeyspacePass}, while the application writes. Missed
+   * changes abort the verification.
+   */
   void compareAll(KeyspacePass.Observer observer) throws InterruptedException {
     if (unverifiableReason().isEmpty()
         && !copy.withRetries(() -> targetChanges.subscribe(maxBytes / 2))) {
@@ -346,10 +355,10 @@ final class ChangeReplicator implements AutoCloseable {
 
   /**
    * Marks the streams with consumer groups as dirty, because groups can change without a
-   * notification. The flag declares that their existing entries are unchanged.
+   * notification. The streams' existing entries are declared unchanged.
    */
   void markConsumerGroupStreamsDirty() {
-    streamsWithGroups.forEach(key -> dirtyKeys.add(key, true));
+    streamsWithGroups.forEach(key -> dirtyKeys.add(key, /* keepsOldEntries= */ true));
   }
 
   boolean mayMissConsumerGroupChanges() {
@@ -358,7 +367,7 @@ final class ChangeReplicator implements AutoCloseable {
 
   /** Rechecks the differences that were found while the application was writing. */
   void recheckFindings() throws InterruptedException {
-    findings.omissions.keySet().forEach(key -> dirtyKeys.add(key, false));
+    findings.omissions.keySet().forEach(key -> dirtyKeys.add(key, /* keepsOldEntries= */ false));
     Map<Integer, List<ByteString>> extras = DatabaseKey.byDatabase(findings.targetOnlyKeys);
     findings.targetOnlyKeys.clear();
     for (Map.Entry<Integer, List<ByteString>> database : extras.entrySet()) {
@@ -391,6 +400,7 @@ final class ChangeReplicator implements AutoCloseable {
               sourceHasDatabase ? copy.findDiffering(database, batch) : batch;
           List<ByteString> absent =
               sourceHasDatabase ? pass.absentInSource(database, differing) : differing;
+          // Prunes the extras, or else records them in the findings.
           pass.handleTargetOnlyKeys(database, absent);
           Set<ByteString> extras = Set.copyOf(absent);
           for (ByteString name : differing) {
@@ -399,7 +409,7 @@ final class ChangeReplicator implements AutoCloseable {
               if (!dirtyKeys.contains(key)) {
                 suspectedTargetWrites.add(key);
               }
-              dirtyKeys.add(key, false);
+              dirtyKeys.add(key, /* keepsOldEntries= */ false);
             }
           }
           return true;
@@ -424,7 +434,7 @@ final class ChangeReplicator implements AutoCloseable {
     @Override
     public boolean onBatch(int sourceKeys, int targetKeys) throws InterruptedException {
       if (dirtyKeys.size() > Findings.MAX_TRACKED_KEYS) {
-        repairDirtyKeys(false);
+        repairDirtyKeys(/* ignoresBackoff= */ false);
       }
       return observer.onBatch(sourceKeys, targetKeys)
           && (state == State.VERIFYING || unverifiableReason().isPresent());
@@ -432,13 +442,14 @@ final class ChangeReplicator implements AutoCloseable {
 
     @Override
     public boolean deferRepair(int database, List<ByteString> differing) {
-      differing.forEach(name -> dirtyKeys.add(new DatabaseKey(database, name), false));
+      differing.forEach(
+          name -> dirtyKeys.add(new DatabaseKey(database, name), /* keepsOldEntries= */ false));
       return true;
     }
 
     @Override
     public long changes() throws InterruptedException {
-      collectChanges(true);
+      collectChanges(/* upToNow= */ true);
       return changes - changesBefore;
     }
   }

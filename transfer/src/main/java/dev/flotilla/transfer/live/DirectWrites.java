@@ -23,6 +23,7 @@ import java.util.function.Function;
  */
 public final class DirectWrites {
 
+  /** Creates a writer of keys into the cluster, which counts its results in the given report. */
   private final Function<CopyReport, KeyTarget> targets;
 
   /** A circuit breaker that skips this path for some batches after repeated failures. */
@@ -50,15 +51,16 @@ public final class DirectWrites {
               ? null
               : key.withObserver(element -> {
                 if (element.bytes() > maxValueBytes) {
-                  throw new AbandonedValueException(); // the read from Redis may have truncated it
+                  // skips the key, which the read may have truncated
+                  throw new AbandonedValueException();
                 }
               });
         };
     try {
       copy(sizeChecked, targets.apply(report));
-      breaker.record(true);
+      breaker.record(/* hasSucceeded= */ true);
     } catch (TransferException e) {
-      breaker.record(false);
+      breaker.record(/* hasSucceeded= */ false);
       return keys;
     }
     List<RespKey> absent = keys.stream().filter(key -> key.type() == null).toList();

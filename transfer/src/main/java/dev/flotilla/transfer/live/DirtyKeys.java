@@ -184,7 +184,7 @@ final class DirtyKeys {
         findings.recordUncopied(key, problem);
       } else if (verifies && differing.contains(name)) {
         if (attempts < MAX_ATTEMPTS) {
-          keys.put(key, new RepairState(true, attempts));
+          keys.put(key, new RepairState(/* keepsOldEntries= */ true, attempts));
         } else {
           findings.recordUncopied(key, Findings.KEEPS_DIFFERING);
         }
@@ -198,6 +198,8 @@ final class DirtyKeys {
       throws InterruptedException {
     long start = nanoTime.getAsLong();
     RepairState dirty = Objects.requireNonNull(keys.get(key));
+    // FAILED means that the whole key must be copied, and DIFFERS that the copy still differs after
+    // the delta.
     DeltaSync.Result result =
         dirty.attempts() == MAX_ATTEMPTS - 1
             ? DeltaSync.Result.FAILED

@@ -81,6 +81,7 @@ public final class FlotillaChanges implements ChangeFeed {
         : Optional.of("watching expiry times needs balancers of 0.6 and flotilla upgrade finalize");
   }
 
+  /** Returns true: changes to a stream's consumer groups, such as by XACK, are reported too. */
   @Override
   public boolean reportsConsumerGroups() {
     return true;
@@ -197,7 +198,8 @@ public final class FlotillaChanges implements ChangeFeed {
         if (scope.includes(database, key)) {
           // The argument false says that, if the key is a Redis stream, the change may have
           // affected its existing entries rather than only appended or trimmed some.
-          batch.add(new DatabaseKey(database, key), change.getExpired(), false);
+          batch.add(
+              new DatabaseKey(database, key), change.getExpired(), /* keepsOldEntries= */ false);
         }
       }
     }

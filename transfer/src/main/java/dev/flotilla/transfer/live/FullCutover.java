@@ -17,7 +17,12 @@ import java.util.function.ToLongFunction;
 final class FullCutover {
   private static final int MAX_COMPARISONS = 3;
 
+  /**
+   * The replicator of each shard, which until now has copied the keys that its feed of the source's
+   * changes reported.
+   */
   private final List<ChangeReplicator> shards;
+
   private final boolean deletesTargetOnlyKeys;
 
   /** The operator's terminal and the clock. */
@@ -62,7 +67,8 @@ final class FullCutover {
         ChangeReplicator shard = shards.get(i);
         // Fetch the source's changes up to this moment. A lossReason means that some may be
         // missing.
-        ChangeBatch lateChanges = shard.copy.withRetries(() -> shard.feed().take(true));
+        ChangeBatch lateChanges =
+            shard.copy.withRetries(() -> shard.feed().take(/* upToNow= */ true));
         isStillWritten |= lateChanges.hasWrites;
         isUninterrupted &=
             after.get(i).isSameInstanceAs(before.get(i)) && lateChanges.lossReason == null;
@@ -88,6 +94,8 @@ final class FullCutover {
             .add("The source was lost during the comparison. Copy again.");
       }
       long keys = sum(shard -> shard.keys);
+      // The two key counts are equal, because every compared key was read after the writers
+      // stopped.
       return new CutoverOutcome(
           findings,
           after,
@@ -99,14 +107,21 @@ final class FullCutover {
     }
   }
 
+  /**
+   * Runs one pass (a scan that compares and repairs all keys) per shard, and records each source's
+   * INFO reply before and after. Any sign that a source's data is stale or incomplete is added to
+   * {@code sourceProblems}.
+   */
   private void compareAll() throws InterruptedException {
     List.of(findings, before, after).forEach(List::clear);
-    PassProgress progress = new PassProgress(host.progress("compared"), shards, true);
+    PassProgress progress =
+        new PassProgress(host.progress("compared"), shards, /* scansTarget= */ true);
     List<KeyspacePass> passes = new ArrayList<>();
     for (ChangeReplicator shard : shards) {
       ShardCopy copy = shard.copy;
       findings.add(new Findings(uncopiedKeyListener));
       passes.add(new KeyspacePass(copy, findings.getLast(), deletesTargetOnlyKeys));
+      // A source that is a Redis replica must show that it still receives data from its master.
       copy.withRetries(() -> copy.source.awaitMaster(host))
           .ifPresent(findings.getLast().sourceProblems::add);
       before.add(copy.beginScan());

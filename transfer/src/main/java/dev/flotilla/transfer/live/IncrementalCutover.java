@@ -50,6 +50,8 @@ final class IncrementalCutover {
 
     long checkedBefore = sum(shard -> shard.dirtyKeys.checkedKeys());
     for (ChangeReplicator shard : shards) {
+      // The earlier comparison ran during writes. Mark the keys that could not be copied as dirty,
+      // and compare again those that only the target had.
       shard.recheckFindings();
     }
     List<SourceState> states = inspectSources();
@@ -58,6 +60,7 @@ final class IncrementalCutover {
       // Checked keys are all that were read again; rewritten keys are the large keys and streams
       // among them that differed.
       long rewrittenBefore = sum(shard -> shard.dirtyKeys.rewrittenKeys());
+      // A stream's consumer groups can change without a keyspace notification.
       shards.forEach(ChangeReplicator::markConsumerGroupStreamsDirty);
       if (!repairAll()) {
         return Optional.empty();
@@ -106,7 +109,7 @@ final class IncrementalCutover {
       for (ChangeReplicator shard : shards) {
         // Include the large keys, which otherwise wait between copies because copying them is
         // expensive.
-        shard.repairDirtyKeys(true);
+        shard.repairDirtyKeys(/* ignoresBackoff= */ true);
       }
       if (shards.stream().allMatch(shard -> shard.dirtyKeys.isEmpty())) {
         return isVerified();
@@ -126,18 +129,20 @@ final class IncrementalCutover {
    */
   private void collect() throws InterruptedException {
     for (ChangeReplicator shard : shards) {
-      isStillWritten |= shard.collectChanges(true);
+      isStillWritten |= shard.collectChanges(/* upToNow= */ true);
     }
   }
 
   /**
-   * Returns each source's current state, and adds any sign of stale or incomplete data to the
-   * findings. No keys are scanned.
+   * Returns each source's current INFO reply, and adds any sign of stale or incomplete data to the
+   * findings. A {@link KeyspacePass} normally compares all keys, but scans none here.
    */
   private List<SourceState> inspectSources() throws InterruptedException {
     List<SourceState> states = new ArrayList<>();
     for (ChangeReplicator shard : shards) {
-      states.add(new KeyspacePass(shard.copy, shard.findings(), false).inspectSource());
+      states.add(
+          new KeyspacePass(shard.copy, shard.findings(), /* deletesTargetOnlyKeys= */ false)
+              .inspectSource());
     }
     return states;
   }

@@ -59,7 +59,7 @@ final class KeyspacePass {
           keys -> {
             // write() returns why keys could not be copied. False lets it bypass the target's Redis
             // port, and write through Flotilla's own protocol.
-            recordBatch(database, keys, copy.write(database, keys, false), before);
+            recordBatch(database, keys, copy.write(database, keys, /* isTracked= */ false), before);
             return observer.onBatch(keys.size(), 0);
           });
     }
@@ -93,8 +93,8 @@ final class KeyspacePass {
       if (seen < 0) {
         return false;
       }
-      // If the scan returned fewer keys than the source counts, concurrent changes may explain
-      // that.
+      // checkScan() reports a problem if the scan returned fewer keys than the source says it has.
+      // Concurrent changes may explain that, so check again with an allowance for them.
       if (copy.withRetries(() -> copy.source.checkScan(database, seen, before)).isPresent()) {
         long possible = seen + observer.changes();
         copy.withRetries(() -> copy.source.checkScan(database, possible, before))
@@ -146,7 +146,8 @@ final class KeyspacePass {
   /** Copies the keys again, and returns the reason for each key that still differs. */
   private Map<ByteString, String> repair(int database, List<ByteString> keys)
       throws InterruptedException {
-    Map<ByteString, String> problems = new LinkedHashMap<>(copy.write(database, keys, false));
+    Map<ByteString, String> problems =
+        new LinkedHashMap<>(copy.write(database, keys, /* isTracked= */ false));
     List<ByteString> written = keys.stream().filter(key -> !problems.containsKey(key)).toList();
     // The source counts as replaced if it has restarted or failed over since the scan began.
     if (!written.isEmpty() && !copy.isSourceReplaced()) {
@@ -177,7 +178,8 @@ final class KeyspacePass {
 
   /**
    * Deletes the target's keys that the source lacks if that is enabled and safe, and otherwise
-   * records them.
+   * records them. The record says whether the migration has seen the key in the source earlier
+   * ({@code copiedKeyNames}).
    */
   void handleTargetOnlyKeys(int database, List<ByteString> keys) throws InterruptedException {
     if (keys.isEmpty()) {

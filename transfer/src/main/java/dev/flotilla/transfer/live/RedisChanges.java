@@ -65,7 +65,8 @@ public final class RedisChanges implements ChangeFeed {
   // notifications are enabled is wrong.
   private boolean hasCountedWrites;
   private volatile boolean hasReceivedWrites;
-  private ServerSample sample = new ServerSample(null, new CommandCounters(Map.of()), false, 0);
+  private ServerSample sample =
+      new ServerSample(null, new CommandCounters(Map.of()), /* isReplica= */ false, 0);
 
   /**
    * The server's settings and counters at one moment.
@@ -96,7 +97,7 @@ public final class RedisChanges implements ChangeFeed {
   @Override
   public void subscribe(long maxBytes) {
     this.maxBytes = maxBytes;
-    sample = inspect(true);
+    sample = inspect(/* readsSetting= */ true);
     RedisLink link = source.connect();
     try {
       link.call("PSUBSCRIBE", "__key*@*__:*");
@@ -109,6 +110,7 @@ public final class RedisChanges implements ChangeFeed {
   }
 
   private ServerSample inspect(boolean readsSetting) {
+    // Wraps the fields of the INFO reply. The 0 is a connection number, which is unused here.
     SourceState state = new SourceState(source.info(), 0);
     CommandCounters counters = CommandCounters.of(source);
     return new ServerSample(

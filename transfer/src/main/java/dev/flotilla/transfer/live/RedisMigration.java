@@ -71,6 +71,7 @@ public final class RedisMigration implements AutoCloseable {
 
   public MigrationReport run() throws InterruptedException {
     boolean hadKeys = checkTarget();
+    // Notify the host that from here on, an interruption leaves a partial copy.
     host.beginWriting();
     for (ChangeReplicator shard : shards) {
       shard.subscribe(Runtime.getRuntime().maxMemory() / HEAP_DIVISOR / shards.size());
@@ -86,6 +87,8 @@ public final class RedisMigration implements AutoCloseable {
     }
     report.jsonResult().put("copied", copyAll());
     if (!settings.once()) {
+      // Verify the shards, prompt the operator to stop the writers, and replicate changes until the
+      // operator requests the cutover.
       loop.follow(
           host.installStopHandler(),
           this::announceFullComparison,
@@ -160,10 +163,11 @@ public final class RedisMigration implements AutoCloseable {
 
   private long copyAll() throws InterruptedException {
     Findings findings = new Findings(settings.once() ? (_, _) -> {} : report::warnOnce);
-    PassProgress progress = new PassProgress(host.progress("copied"), shards, false);
+    PassProgress progress =
+        new PassProgress(host.progress("copied"), shards, /* scansTarget= */ false);
     for (ChangeReplicator shard : shards) {
       ShardCopy copy = shard.copy;
-      new KeyspacePass(copy, findings, false)
+      new KeyspacePass(copy, findings, /* deletesTargetOnlyKeys= */ false)
           .copyAll((sourceKeys, targetKeys) -> {
             progress.advance(sourceKeys, targetKeys);
             if (!settings.once()) {
@@ -171,6 +175,8 @@ public final class RedisMigration implements AutoCloseable {
             }
             return true;
           });
+      // The source's INFO reply. The dataset is not the same if the source has restarted, or was
+      // replaced by a server other than its replica. Persistent keys have no TTL.
       SourceState after = copy.state();
       hasLostKeys |=
           !copy.hasSameDataset(after) && after.keys() < copy.initialState.persistentKeys();
@@ -212,7 +218,7 @@ public final class RedisMigration implements AutoCloseable {
   private CutoverOutcome cutOver(boolean hadKeys) throws InterruptedException {
     if (!settings.once()) {
       for (ChangeReplicator shard : shards) {
-        shard.collectChanges(true);
+        shard.collectChanges(/* upToNow= */ true);
       }
       if (shards.stream()
           .allMatch(shard ->
@@ -227,7 +233,7 @@ public final class RedisMigration implements AutoCloseable {
         }
       }
       for (ChangeReplicator shard : shards) {
-        shard.repairDirtyKeys(true);
+        shard.repairDirtyKeys(/* ignoresBackoff= */ true);
       }
     }
     return compareAll();
@@ -272,6 +278,7 @@ public final class RedisMigration implements AutoCloseable {
                 .flatMap(shard -> shard.sourceProblems.stream())
                 .distinct()
                 .toList());
+    // Copying a key again may have made the target evict a key that was already compared.
     if (outcome.any(Findings::mayHaveEvictedKeys)) {
       blockers.add(firstShard().target.evictionError());
     }

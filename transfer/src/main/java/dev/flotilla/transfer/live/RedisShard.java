@@ -59,6 +59,7 @@ public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
           address.equals(endpoint.address())
               ? endpoint
               : endpoint.withHost(address.host(), address.port());
+      // After a failover, the locator finds the new master of these slots.
       MasterLocator locator =
           new SlotOwnerLocator(
               node, nodes, other -> clusterNodes(endpoint.withHost(other.host(), other.port())));

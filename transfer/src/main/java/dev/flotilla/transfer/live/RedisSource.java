@@ -68,6 +68,7 @@ public sealed class RedisSource permits FlotillaSource {
     // Some servers reply OK to any SELECT, but stay in their only database. Detect them with an
     // invalid number; select() returns the server's error, if any.
     boolean hasMore = server.select(-1).isPresent();
+    // If INFO lists databases, probe only as many as Flotilla has (DATABASES).
     for (int next = 1; hasMore && (!isListed || next < CommandContext.DATABASES); next++) {
       Optional<String> refusal =
           next < MAX_DATABASES ? server.select(next) : Optional.of("it has too many to scan");

@@ -51,8 +51,8 @@ final class ReplicationLoop {
     for (ChangeReplicator shard : shards) {
       // With false, the first call takes only the change notifications that have already arrived,
       // and the second may postpone large keys, which are expensive to copy.
-      shard.collectChanges(false);
-      shard.repairDirtyKeys(false);
+      shard.collectChanges(/* upToNow= */ false);
+      shard.repairDirtyKeys(/* ignoresBackoff= */ false);
     }
     endedAtNanos = host.nanoTime();
     roundNanos = endedAtNanos - start;
@@ -112,7 +112,8 @@ final class ReplicationLoop {
     }
     List<ChangeReplicator> due = shards.stream().filter(ChangeReplicator::needsComparison).toList();
     // The progress covers the scans of both the source and the target.
-    PassProgress progress = new PassProgress(host.progress("compared"), due, true);
+    PassProgress progress =
+        new PassProgress(host.progress("compared"), due, /* scansTarget= */ true);
     for (ChangeReplicator shard : due) {
       shard.compareAll((sourceKeys, targetKeys) -> {
         progress.advance(sourceKeys, targetKeys);
@@ -131,6 +132,7 @@ final class ReplicationLoop {
               .formatted(CopyProgress.formatEstimate(Duration.ofNanos(roundNanos))));
     }
     for (ChangeReplicator shard : shards) {
+      // The estimated time to copy the recently changed large keys again.
       Duration cost = shard.dirtyKeys.costOfLargeKeys();
       if (cost.compareTo(CAUGHT_UP_THRESHOLD) >= 0) {
         host.printProblem(

@@ -63,9 +63,10 @@ public final class ShardCopy implements AutoCloseable {
   /** Selects the keys to migrate, by database, prefix and slot. */
   final RedisScope scope;
 
-  /** The source's state when the migration began. */
+  /** The source's state (its INFO reply) when the migration began. */
   final SourceState initialState;
 
+  /** Detects failovers on the Redis side, and points the connection at the new master. */
   final FailoverMonitor failovers;
 
   /**
@@ -222,8 +223,8 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   /**
-   * Copies the keys to the target, and deletes those that the source lacks. Returns the reason for
-   * each key that could not be copied.
+   * Copies keys of a numbered Redis database to the target, and deletes those that the source
+   * lacks. Returns the reason for each key that could not be copied.
    */
   Map<ByteString, String> write(int database, List<ByteString> keys, boolean isTracked)
       throws InterruptedException {

@@ -12,11 +12,12 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the keys that other clients change in the target of a live Redis migration after they
- * were compared. Uses client tracking, which needs no server configuration and omits the
- * migration's own writes. Tracking is enabled on the main connection, which makes those writes, and
- * its messages are redirected to a second connection. Invalidation messages carry no database
- * number, so all keys are reported in database 0.
+ * Reports the keys that other clients change in the target (destination server) of a live Redis
+ * migration, after the migration has compared them with the source's keys. Uses client tracking,
+ * which needs no server configuration and omits the migration's own writes. Tracking is enabled on
+ * the main connection, which makes those writes, and its messages are redirected to a second
+ * connection. Invalidation messages carry no database number, so all keys are reported in database
+ * 0.
  */
 final class TargetChanges implements AutoCloseable {
   /**
@@ -50,6 +51,10 @@ final class TargetChanges implements AutoCloseable {
    */
   private volatile @Nullable String watchStarts;
 
+  /**
+   * The target's call counts from INFO COMMANDSTATS, which reveal commands that change keys without
+   * an invalidation.
+   */
   private CommandCounters counters = new CommandCounters(Map.of());
 
   TargetChanges(CopyTarget target, RedisScope scope) {
@@ -98,7 +103,9 @@ final class TargetChanges implements AutoCloseable {
       // a mere append to a stream.
       RedisReplies.strings(names).stream()
           .filter(scope::includesName)
-          .forEach(name -> batch.add(new DatabaseKey(0, name), false, false));
+          .forEach(name ->
+              batch.add(
+                  new DatabaseKey(0, name), /* hasExpired= */ false, /* keepsOldEntries= */ false));
     } else if (watchStarts == null) {
       // An invalidation without keys means a flush. Flotilla also sends one when its watch merely
       // lags, so if it reports its watch's start count, missedInvalidations() checks that count

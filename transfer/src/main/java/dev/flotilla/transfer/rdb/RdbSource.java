@@ -68,7 +68,8 @@ public final class RdbSource implements KeySource {
     if (!input.isRepeatable()) {
       return;
     }
-    RdbSource source = new RdbSource(input, false, () -> 0, new CopyReport("", _ -> {}));
+    RdbSource source =
+        new RdbSource(input, /* allowPartial= */ false, () -> 0, new CopyReport("", _ -> {}));
     try {
       for (long keys = 1; source.next() != null; keys++) {
         progress.update(keys, input.fractionRead());

@@ -16,7 +16,8 @@ import java.util.function.LongSupplier;
 
 /**
  * Reads the consumer groups of one Redis stream, each followed by its consumers and pending
- * entries.
+ * entries. The reader serves a live migration, which copies keys from one running server to
+ * another.
  */
 final class ConsumerGroupReader {
   private static final int PAGE_SIZE = 1_000;

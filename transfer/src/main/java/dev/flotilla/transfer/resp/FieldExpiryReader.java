@@ -17,7 +17,8 @@ import java.util.function.LongSupplier;
  * @param targetMillis the target's clock
  */
 public record FieldExpiryReader(boolean isEnabled, long offsetMillis, LongSupplier targetMillis) {
-  public static final FieldExpiryReader IGNORED = new FieldExpiryReader(false, 0, () -> 0);
+  public static final FieldExpiryReader IGNORED =
+      new FieldExpiryReader(/* isEnabled= */ false, 0, () -> 0);
 
   /**
    * Returns an instance that preserves absolute expiry times if both clocks agree, and otherwise
@@ -26,7 +27,9 @@ public record FieldExpiryReader(boolean isEnabled, long offsetMillis, LongSuppli
   public static FieldExpiryReader between(LongSupplier sourceMillis, LongSupplier targetMillis) {
     long offset = targetMillis.getAsLong() - sourceMillis.getAsLong();
     return new FieldExpiryReader(
-        true, Math.abs(offset) < RespKey.EXPIRY_TOLERANCE_MILLIS / 2 ? 0 : offset, targetMillis);
+        /* isEnabled= */ true,
+        Math.abs(offset) < RespKey.EXPIRY_TOLERANCE_MILLIS / 2 ? 0 : offset,
+        targetMillis);
   }
 
   /** Returns an instance for reading hashes from the target, which needs no offset. */

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record RedisTls(
     @Nullable SSLContext context, @Nullable String serverName, boolean verifiesHostname) {
-  public static final RedisTls DEFAULT = new RedisTls(null, null, true);
+  public static final RedisTls DEFAULT = new RedisTls(null, null, /* verifiesHostname= */ true);
 
   Socket handshake(Socket plain, RedisAddress address) throws IOException {
     SSLSocketFactory factory =

@@ -479,6 +479,10 @@ public final class RespKey {
         && stream.matches(copy.stream);
   }
 
+  /**
+   * Compares digests of both values, leaving out the hash fields that have expired or are about to
+   * expire when the reads end.
+   */
   private boolean matchesElements(RespKey copy) {
     KeyType kind = Objects.requireNonNull(type);
     long startMillis = fieldExpiry.expiringSoonCutoffMillis();

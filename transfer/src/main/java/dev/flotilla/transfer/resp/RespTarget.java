@@ -67,6 +67,8 @@ public final class RespTarget implements KeyTarget {
       }
     }
     writer.flush();
+    // A Flotilla server rejects consumer groups until its upgrade from an older release is
+    // finalized.
     writer
         .streamsWithRejectedConsumerGroups()
         .forEach(key ->
@@ -88,6 +90,8 @@ public final class RespTarget implements KeyTarget {
     groups.clear();
     placeholders = 0;
     writer.send(name, "DEL", name);
+    // read() passes each element to the callback, and for a stream returns its last id and
+    // counters.
     if (key.value().read(element -> add(name, key.type(), element))
         instanceof StreamHeader header) {
       if (isEmpty) {

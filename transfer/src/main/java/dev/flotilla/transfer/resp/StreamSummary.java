@@ -20,7 +20,11 @@ import org.jspecify.annotations.Nullable;
 record StreamSummary(
     StreamHeader header, long length, TreeStream.@Nullable Id firstId, boolean hasGroups) {
   static final StreamSummary NONE =
-      new StreamSummary(new StreamHeader(TreeStream.Id.MIN, -1, TreeStream.Id.MIN), 0, null, false);
+      new StreamSummary(
+          new StreamHeader(TreeStream.Id.MIN, -1, TreeStream.Id.MIN),
+          0,
+          null,
+          /* hasGroups= */ false);
 
   static StreamSummary of(Reply reply) {
     Map<String, Reply> fields = RedisReplies.fields(reply);

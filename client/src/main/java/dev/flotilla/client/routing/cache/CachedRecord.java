@@ -22,7 +22,8 @@ public record CachedRecord(
     long expiresAtMillis,
     boolean mayHaveParts) {
   public static final CachedRecord ABSENT =
-      new CachedRecord(ValueType.VALUE_TYPE_STRING, ByteString.EMPTY, 0, 0, 0, false);
+      new CachedRecord(
+          ValueType.VALUE_TYPE_STRING, ByteString.EMPTY, 0, 0, 0, /* mayHaveParts= */ false);
 
   public boolean isPresent() {
     return changeRevision != 0;

@@ -47,8 +47,8 @@ final class GroupCache {
   }
 
   /**
-   * A sample of the slots of cache hits, which is sent to the leader so that it can detect hot
-   * slots.
+   * A sample of the slots of cache hits, which is sent to the leader so that it can detect slots
+   * with a large share of the requests.
    */
   final ServedSlots servedSlots;
 

@@ -52,7 +52,10 @@ final class GroupRollCaller {
    */
   private static final int MAX_PIPELINED_ROUNDS = 8;
 
-  /** How long reads bypass the cache after a rejection, so that they do not pay for both paths. */
+  /**
+   * How long reads bypass the cache after a round has failed or found no leader, so that they do
+   * not pay for both paths.
+   */
   private static final long BYPASS_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
@@ -62,6 +65,12 @@ final class GroupRollCaller {
   private static final int MAX_FETCH_KEY_BYTES = 256 << 10;
 
   final int id;
+
+  /**
+   * This group's cached records, its last reported voters ({@code leadership}), and the cache's
+   * position in the invalidation log (the cursor). Its {@code advance} applies the invalidations in
+   * a leader's response.
+   */
   final GroupCache groupCache;
 
   /**
@@ -70,7 +79,11 @@ final class GroupRollCaller {
    */
   final ServedKeys servedKeys = new ServedKeys();
 
-  /** Schedules the rounds of all groups, sends their requests, and completes the reads. */
+  /**
+   * Schedules the rounds of all groups, sends their requests, and completes the reads. Once every
+   * group of a read has called {@code onGroupDone}, the read completes, or is retried or falls back
+   * if it lacks a record.
+   */
   private final RollCalls rollCalls;
 
   private final RecordCache cache;
@@ -273,7 +286,7 @@ final class GroupRollCaller {
             ? current.term
             : Math.max(groupCache.term(), current.leader.term());
     // The argument true counts the pending replies as votes.
-    while (current.hedged || current.missingVotes(voters, term, true) > 0) {
+    while (current.hedged || current.missingVotes(voters, term, /* countPending= */ true) > 0) {
       int node = rollCalls.voters.next(voters, current);
       if (node == 0) {
         break;
@@ -282,7 +295,7 @@ final class GroupRollCaller {
       current.wanRttNanos = Math.max(current.wanRttNanos, rollCalls.voters.wanRttNanos(node));
       requestTerm(node, reply -> onVoterReply(current, voter, reply));
     }
-    return current.missingVotes(voters, term, true) <= 0;
+    return current.missingVotes(voters, term, /* countPending= */ true) <= 0;
   }
 
   // ---- responses ----

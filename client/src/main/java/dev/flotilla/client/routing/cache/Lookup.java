@@ -19,7 +19,7 @@ public abstract class Lookup {
   final boolean atomic;
   final long[] hashes;
 
-  /** The group of each key. */
+  /** For each key, the object that runs the roll calls of the key's group. */
   final GroupRollCaller[] groups;
 
   final CachedRecord[] records;

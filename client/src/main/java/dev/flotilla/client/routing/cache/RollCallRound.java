@@ -139,7 +139,7 @@ final class RollCallRound {
   /** Returns whether no later leader had been elected when this round began. */
   boolean confirms(Leadership leadership, long term) {
     return leaderHasAnswered
-        && missingVotes(leadership.getVotersList(), term, false) <= 0
+        && missingVotes(leadership.getVotersList(), term, /* countPending= */ false) <= 0
         && missingVotes(leadership.getOutgoingVotersList(), term, false) <= 0;
   }
 

@@ -201,7 +201,8 @@ public final class RollCalls {
         return false;
       }
       lookup.records[i] = record;
-      // Cache hits are reported to a leader that needs them for LRU eviction.
+      // Report the hit to the leader, which may evict the least recently used keys to enforce a
+      // storage quota.
       group.servedKeys.add(lookup.hashes[i]);
     }
     lookup.groupMillis = millis;
@@ -278,7 +279,7 @@ public final class RollCalls {
 
   /**
    * Queues the read for the next round of each of its groups. Returns false if a group accepts no
-   * reads.
+   * reads, because its round is stalled, or one has just failed or found no leader.
    */
   private boolean enqueue(Lookup lookup) {
     long now = now();
@@ -317,7 +318,7 @@ public final class RollCalls {
       events.onHit(lookup.groups.length - lookup.fetchedKeys);
       events.onFetch(lookup.fetchedKeys);
       countServed(lookup);
-      end(lookup, true);
+      end(lookup, /* found= */ true);
     } else if (lookup.rounds == MAX_ROUNDS || !enqueue(lookup)) {
       fallBack(lookup);
     }
@@ -326,7 +327,7 @@ public final class RollCalls {
   void fallBack(Lookup lookup) {
     if (!lookup.ended) {
       events.onFallback(lookup.keys.size());
-      end(lookup, false);
+      end(lookup, /* found= */ false);
     }
   }
 
@@ -454,6 +455,7 @@ public final class RollCalls {
           group.hasWaiting()
               || (isWarm && now - group.lastRoundStartNanos >= group.refreshIntervalNanos);
       if (isDue && (group.hasWaiting() || group.acceptsReads(now)) && group.mayStartRound(now)) {
+        // startRound returns whether the other groups' next rounds should wait for this one.
         blockingRounds += group.startRound(now) ? 1 : 0;
       } else if (!isDue && !isWarm && !group.needsChecks()) {
         active.remove(group);

@@ -8,9 +8,9 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Samples the slots of the reads that a balancer's cache has served, which the group's leader would
- * otherwise not see. The leader's request counts are used to detect hot slots, and to slow down
- * slot migrations while clients are busy. The samples are piggybacked on the requests ({@link
- * ReadJournal}) with which the cache polls the leader for changed keys.
+ * otherwise not see. The leader's request counts are used to detect hot (heavily used) slots, and
+ * to slow down slot migrations while clients are busy. The samples are piggybacked on the requests
+ * with which the cache polls the leader's journal, its log of changed keys.
  */
 final class ServedSlots {
   /** The sample size, large enough that a single sample cannot make a slot appear hot. */

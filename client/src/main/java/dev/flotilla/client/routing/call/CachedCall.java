@@ -40,9 +40,9 @@ final class CachedCall extends Lookup {
    * @param options the call's options, with a non-zero timeout
    */
   CachedCall(Router router, KvRequest.Read read, CallOptions options) {
-    // An atomic lookup of one key, whose index is 0. The cache then calls onFound() or
-    // onFallback().
-    super(List.of(read.key()), true);
+    // A lookup of one key, whose index is 0. The flag asks for all keys to be read at one instant.
+    // The cache then calls onFound() or onFallback().
+    super(List.of(read.key()), /* atomic= */ true);
     this.router = router;
     this.read = read;
     this.options = options;
@@ -88,6 +88,8 @@ final class CachedCall extends Lookup {
     }
     KvAnswer result = answerOf(record(0), group(0), term(0));
     try {
+      // This metric counts requests whose leader was already known, not hits in the cache of
+      // values.
       router.events.leaderCacheHit(group(0));
       router.events.finished(read.op(), result, router.now() - startNanos);
     } finally {

@@ -47,7 +47,10 @@ final class CombinedWrites {
   }
 
   private final Router router;
+
+  /** Collects writes while many others are in flight, and passes each batch to {@link #send}. */
   private final GroupCommit<Pending> queue;
+
   private final long timeoutNanos;
   private final AtomicInteger unanswered = new AtomicInteger();
 

@@ -77,6 +77,9 @@ final class RetryState {
   /**
    * Returns how long a request waits for a response before its first or next search for a newer
    * leader.
+   *
+   * @param wanRttNanos the round-trip time to the group's farthest member, or 0 within a data
+   *     centre
    */
   static long leaderCheckDelay(Op op, boolean again, long wanRttNanos) {
     if (op == Op.MVCC_WATCH) {

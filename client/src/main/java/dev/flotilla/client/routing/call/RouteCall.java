@@ -477,7 +477,8 @@ final class RouteCall<A extends GroupAnswer> {
     } else {
       group.breaker.succeeded(took);
     }
-    // The request has ended, so no further attempt can change maybeApplied.
+    // The request has ended, so no further attempt can change maybeApplied. markInDoubt returns the
+    // response to report while an earlier attempt may still take effect.
     deliver(maybeApplied ? request.markInDoubt(result) : result, took);
   }
 

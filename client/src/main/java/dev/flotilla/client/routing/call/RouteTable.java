@@ -174,7 +174,9 @@ final class RouteTable implements LiveLayout {
    * listeners of any change.
    */
   private void publish(Layout layout, Map<Integer, GroupRoute> routes) {
-    // Configured addresses take precedence over reported ones; among groups, the lowest id wins.
+    // The addresses that this client was configured with take precedence over those that nodes
+    // report; among groups, the lowest id wins. allKnown() includes configured members that have
+    // since left the group.
     Map<Integer, String> addresses = new TreeMap<>();
     List<GroupView> groups = new ArrayList<>();
     for (GroupRoute route : routes.values()) {

@@ -49,7 +49,12 @@ import org.jspecify.annotations.Nullable;
  * new formats) is rejected.
  */
 public final class Router implements KvService, MvccService, LiveLayout {
+  /**
+   * The layout, and each group's route: its members, leader finder, circuit breaker, limits on
+   * requests in flight, and client session for deduplicating retries.
+   */
   final RouteTable table;
+
   final LeaderCache leaders = new LeaderCache();
   final NodeConnections nodes;
   final RouterEnvironment.Timer timer;
@@ -271,7 +276,7 @@ public final class Router implements KvService, MvccService, LiveLayout {
         .thenApply(answer ->
             answer instanceof KvAnswer.Failed failed
                 ? failed
-                : new KvAnswer.Written(route.id, answer.term(), 0, false));
+                : new KvAnswer.Written(route.id, answer.term(), 0, /* existed= */ false));
   }
 
   @Override
@@ -293,11 +298,13 @@ public final class Router implements KvService, MvccService, LiveLayout {
     if (route == null) {
       return reject(request, 0, FailureCode.BAD_REQUEST, "there is no such group");
     }
+    // admit() counts the request against the group's limits, and withdraw() undoes that.
     GroupRoute.Refusal refusal = route.admit(request.bytes());
     if (refusal != null) {
       return reject(
           request, route.id, refusal.code(), withCause(route, refusal.code(), refusal.message()));
     }
+    // An identity is the client id and sequence number by which the group recognizes a retry.
     CallerIdentity identity = call.identity();
     boolean routerAssigned = request.needsSequenceNumber() && identity == null;
     if (routerAssigned) {

@@ -192,7 +192,11 @@ public final class GroupMembership {
         return;
       }
       state =
-          new State(current.members, current.term, current.index, new Member(node, resolved, true));
+          new State(
+              current.members,
+              current.term,
+              current.index,
+              new Member(node, resolved, /* voter= */ true));
     }
     onChange.run();
   }

@@ -140,7 +140,7 @@ public final class LeaderFinder {
         targets = failedRounds == 0 ? members.members() : members.allKnown();
         unanswered = targets.size();
       }
-      environment.timer().after(ROUND_TIMEOUT_NANOS, () -> end(false));
+      environment.timer().after(ROUND_TIMEOUT_NANOS, () -> end(/* found= */ false));
       // Replies are accepted after the end of their round too: under load even the leader may
       // answer later than that, and would otherwise never be found.
       for (GroupView.Member member : targets) {
@@ -166,7 +166,7 @@ public final class LeaderFinder {
                       + " a copy; connect again, or restart the balancer")
                   .formatted(termAtStart, reply.getTerm());
           termRegressed = true;
-          end(false);
+          end(/* found= */ false);
           return;
         }
         failureCause = "";
@@ -193,7 +193,7 @@ public final class LeaderFinder {
         }
       }
       if (last) {
-        end(false);
+        end(/* found= */ false);
       }
     }
 
@@ -209,7 +209,7 @@ public final class LeaderFinder {
           failedRounds = 0;
         }
       }
-      current.end(true);
+      current.end(/* found= */ true);
     }
 
     private void end(boolean found) {

@@ -31,6 +31,7 @@ public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int by
     return slots.groupOf(sessionSlot);
   }
 
+  /** Returns the type of operation, for metrics and the audit log. */
   @Override
   public Op op() {
     return Op.BATCH;

@@ -27,6 +27,7 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
     return request.group();
   }
 
+  /** Returns the type of operation, for metrics and the audit log. */
   @Override
   public Op op() {
     return switch (request) {
@@ -53,6 +54,9 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
     return request instanceof MvccRequest.Read read ? read.consistency() : Consistency.LINEARIZABLE;
   }
 
+  /**
+   * Returns the log index that a replica must have applied before it responds, or 0 if any will do.
+   */
   @Override
   public long minIndex() {
     return request instanceof MvccRequest.Read read ? read.minIndex() : 0;

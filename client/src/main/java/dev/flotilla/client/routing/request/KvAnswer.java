@@ -321,41 +321,41 @@ public sealed interface KvAnswer extends GroupAnswer {
 
   enum FailureCode {
     /** The request is invalid; a retry fails too. */
-    BAD_REQUEST(false),
+    BAD_REQUEST(/* retryable= */ false),
     /** The user lacks permission. */
-    FORBIDDEN(false),
-    TOO_LARGE(false),
+    FORBIDDEN(/* retryable= */ false),
+    TOO_LARGE(/* retryable= */ false),
     /** An add to a value that is not a number. */
-    NOT_A_NUMBER(false),
+    NOT_A_NUMBER(/* retryable= */ false),
     /**
      * The operation needs a string, but the key holds a Redis collection. The message names its
      * type.
      */
-    WRONG_TYPE(false),
+    WRONG_TYPE(/* retryable= */ false),
     /**
      * The write would add bytes under a prefix whose quota is full. The message names the quota.
      */
-    QUOTA_EXCEEDED(false),
+    QUOTA_EXCEEDED(/* retryable= */ false),
     /** A limit on load, such as on requests in flight or their memory, is exceeded. */
-    OVERLOADED(true),
+    OVERLOADED(/* retryable= */ true),
     /** No leader answered. */
-    NO_LEADER(true),
-    TIMEOUT(true),
+    NO_LEADER(/* retryable= */ true),
+    TIMEOUT(/* retryable= */ true),
     /** The group does not own the slot, even after retries. */
-    WRONG_SHARD(true),
+    WRONG_SHARD(/* retryable= */ true),
     /** The slot was still migrating to another group at the deadline. */
-    SLOT_MOVING(true),
+    SLOT_MOVING(/* retryable= */ true),
     /** Transactions held a key until the deadline. */
-    KEY_LOCKED(true),
+    KEY_LOCKED(/* retryable= */ true),
     /**
      * The state machine no longer knows whether the command with this client id and sequence number
      * took effect.
      */
-    SESSION_EXPIRED(false),
+    SESSION_EXPIRED(/* retryable= */ false),
     /** The group cannot serve the request now; the message gives the reason. */
-    UNAVAILABLE(true),
+    UNAVAILABLE(/* retryable= */ true),
     /** An internal error, which indicates a bug. */
-    INTERNAL(false);
+    INTERNAL(/* retryable= */ false);
 
     private final boolean retryable;
 

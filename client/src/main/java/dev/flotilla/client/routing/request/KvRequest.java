@@ -202,9 +202,9 @@ public sealed interface KvRequest {
    * @param outcomeOnly whether no results are stored for deduplication, so that a retry gets none.
    *     In return the transaction may have {@link TxnLimits#MAX_OPS} operations
    * @param reservation identifies a batch of Redis commands that reads contended keys in order to
-   *     write them. The batch's snapshot reserves its keys, that is, takes advisory locks on them.
-   *     The batch's write gets the response {@link KvAnswer.KeyReserved} if an older batch has
-   *     reserved one of its keys
+   *     write them. The batch's snapshot reserves its keys, that is, takes advisory locks ("claims"
+   *     on the wire) on them. The batch's write gets the response {@link KvAnswer.KeyReserved} if
+   *     an older batch has reserved one of its keys
    */
   record Txn(
       List<Command> ops,
@@ -244,7 +244,7 @@ public sealed interface KvRequest {
     }
 
     public Txn(List<Command> ops) {
-      this(ops, TxnLimits.MAX_BYTES, false);
+      this(ops, TxnLimits.MAX_BYTES, /* outcomeOnly= */ false);
     }
 
     /**
@@ -252,7 +252,7 @@ public sealed interface KvRequest {
      * router's other transactions on the same keys.
      */
     public static Txn ordered(List<Command> ops, @Nullable Claim reservation) {
-      return new Txn(ops, TxnLimits.MAX_BYTES, true, Mode.ORDERED, reservation);
+      return new Txn(ops, TxnLimits.MAX_BYTES, /* outcomeOnly= */ true, Mode.ORDERED, reservation);
     }
 
     /**
@@ -261,7 +261,8 @@ public sealed interface KvRequest {
      * VALUE_TOO_LARGE.
      */
     public static Txn perGroupRead(List<Command> reads, @Nullable Claim reservation) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP, reservation);
+      return new Txn(
+          reads, TxnLimits.MAX_BYTES, /* outcomeOnly= */ true, Mode.PER_GROUP, reservation);
     }
 
     /**
@@ -269,7 +270,12 @@ public sealed interface KvRequest {
      * batch's reservation has priority on one of the keys.
      */
     public static Txn yieldingPerGroupRead(List<Command> reads, Claim reservation) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.PER_GROUP_YIELDING, reservation);
+      return new Txn(
+          reads,
+          TxnLimits.MAX_BYTES,
+          /* outcomeOnly= */ true,
+          Mode.PER_GROUP_YIELDING,
+          reservation);
     }
 
     /**
@@ -277,7 +283,12 @@ public sealed interface KvRequest {
      * response has no results.
      */
     public static Txn releaseReservations(List<Command> reads, Claim reservation) {
-      return new Txn(reads, TxnLimits.MAX_BYTES, true, Mode.RELEASE_RESERVATIONS, reservation);
+      return new Txn(
+          reads,
+          TxnLimits.MAX_BYTES,
+          /* outcomeOnly= */ true,
+          Mode.RELEASE_RESERVATIONS,
+          reservation);
     }
 
     public Txn withMaxValueBytes(int bytes) {
@@ -399,14 +410,22 @@ public sealed interface KvRequest {
           limit,
           MAX_PAGE_BYTES,
           withValues ? MAX_VALUE_BYTES : 0,
-          false,
+          /* namesOnly= */ false,
           ByteString.EMPTY,
           null);
     }
 
     /** Creates a request for a page of the key names of all groups. */
     public static Scan names(KeyInterval range, int limit) {
-      return new Scan(ALL_GROUPS, range, limit, MAX_PAGE_BYTES, 0, true, ByteString.EMPTY, null);
+      return new Scan(
+          ALL_GROUPS,
+          range,
+          limit,
+          MAX_PAGE_BYTES,
+          0,
+          /* namesOnly= */ true,
+          ByteString.EMPTY,
+          null);
     }
 
     public Scan withInfix(ByteString wanted) {
@@ -421,7 +440,14 @@ public sealed interface KvRequest {
         throw new IllegalArgumentException("a page has 1 to 16,384 slots, each below 16,384");
       }
       return new Scan(
-          ALL_GROUPS, range, 0, MAX_PAGE_BYTES, MAX_VALUE_BYTES, false, ByteString.EMPTY, run);
+          ALL_GROUPS,
+          range,
+          0,
+          MAX_PAGE_BYTES,
+          MAX_VALUE_BYTES,
+          /* namesOnly= */ false,
+          ByteString.EMPTY,
+          run);
     }
 
     @Override
@@ -432,7 +458,7 @@ public sealed interface KvRequest {
     @Override
     public List<KeyRangeAccess> keyAccesses() {
       // A scan needs the read permission, but not the write permission.
-      return List.of(new KeyRangeAccess(range, true, false));
+      return List.of(new KeyRangeAccess(range, /* reads= */ true, /* writes= */ false));
     }
 
     @Override
@@ -467,7 +493,7 @@ public sealed interface KvRequest {
   }
 
   /**
-   * Reads the numbers of one group's keys in the Redis databases. The answer is {@link
+   * Counts one group's keys in Redis's numbered databases. The answer is {@link
    * KvAnswer.KeyCounts}.
    */
   record Count(int group, CountKeyspace count) implements KvRequest {

@@ -12,30 +12,34 @@ import java.util.stream.Stream;
  * {@code MVCC} types address an etcd-style store, which lives in a single group.
  */
 public final class Op {
-  public static final Op MVCC_COMMAND = new Op("mvcc_command", true);
-  public static final Op MVCC_QUERY = new Op("mvcc_query", false);
+  public static final Op MVCC_COMMAND = new Op("mvcc_command", /* isWrite= */ true);
+  public static final Op MVCC_QUERY = new Op("mvcc_query", /* isWrite= */ false);
 
   /** A long poll for changes. */
-  public static final Op MVCC_WATCH = new Op("mvcc_watch", false);
+  public static final Op MVCC_WATCH = new Op("mvcc_watch", /* isWrite= */ false);
 
   /**
    * A transaction that writes. Metrics count the transaction but not the requests of its two-phase
    * commit.
    */
-  public static final Op TXN = new Op("txn", true);
+  public static final Op TXN = new Op("txn", /* isWrite= */ true);
 
   /** A transaction without writes. */
-  public static final Op SNAPSHOT = new Op("snapshot", false);
+  public static final Op SNAPSHOT = new Op("snapshot", /* isWrite= */ false);
 
   // Requests that are already encoded, and are forwarded without being parsed. Only the control
   // plane sends them.
-  static final Op RAW_COMMAND = new Op("raw_command", true);
-  static final Op RAW_QUERY = new Op("raw_query", false);
+  static final Op RAW_COMMAND = new Op("raw_command", /* isWrite= */ true);
+  static final Op RAW_QUERY = new Op("raw_query", /* isWrite= */ false);
 
   private static final List<Op> COMMANDS =
-      Stream.of(CommandOperation.values()).map(command -> new Op(command.label(), true)).toList();
+      Stream.of(CommandOperation.values())
+          .map(command -> new Op(command.label(), /* isWrite= */ true))
+          .toList();
   private static final List<Op> QUERIES =
-      Stream.of(QueryOperation.values()).map(query -> new Op(query.label(), false)).toList();
+      Stream.of(QueryOperation.values())
+          .map(query -> new Op(query.label(), /* isWrite= */ false))
+          .toList();
 
   /** Several writes in one command. Metrics count each write but not the command. */
   public static final Op BATCH = of(CommandOperation.BATCH);

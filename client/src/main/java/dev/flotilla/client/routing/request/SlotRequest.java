@@ -237,7 +237,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
           QuotaLimits.isRefusal(result)
               ? Failed.notApplied(group, term, FailureCode.QUOTA_EXCEEDED, result.getMessage())
               : invalid(group, term, result.getType(), result.getMessage());
-      default -> unknownStatus(group, term, true);
+      default -> unknownStatus(group, term, /* isWrite= */ true);
     };
   }
 
@@ -264,7 +264,7 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
       case STATUS_NOT_FOUND -> new KvAnswer.Absent(group, term);
       case STATUS_WRONG_SHARD -> wrongShard(group, term, result.getEpoch());
       case STATUS_INVALID -> invalid(group, term, result.getType(), result.getMessage());
-      default -> unknownStatus(group, term, false);
+      default -> unknownStatus(group, term, /* isWrite= */ false);
     };
   }
 

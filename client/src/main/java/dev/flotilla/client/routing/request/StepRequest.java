@@ -72,7 +72,7 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
   public GroupAnswer decode(int group, Reply reply) throws IOException {
     if (isWrite()) {
       CommandResult result = CommandResult.parseFrom(reply.getResult());
-      return new StepAnswer(group, reply.getTerm(), result, List.of(), false);
+      return new StepAnswer(group, reply.getTerm(), result, List.of(), /* inDoubt= */ false);
     }
     // For a snapshot read, "evaluated" holds the operations' results. The stamps are the keys'
     // versions, which the coordinator can compare between two reads to detect a change.
@@ -81,7 +81,8 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
         read.getStatus() == Status.STATUS_OK && read.hasEvaluated()
             ? read.getEvaluated()
             : statusOf(read);
-    return new StepAnswer(group, reply.getTerm(), result, read.getStampsList(), false);
+    return new StepAnswer(
+        group, reply.getTerm(), result, read.getStampsList(), /* inDoubt= */ false);
   }
 
   private static CommandResult statusOf(QueryResult read) {
@@ -96,7 +97,8 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
   @Override
   public GroupAnswer markInDoubt(GroupAnswer answer) {
     return answer instanceof StepAnswer step
-        ? new StepAnswer(step.group(), step.term(), step.result(), step.stamps(), true)
+        ? new StepAnswer(
+            step.group(), step.term(), step.result(), step.stamps(), /* inDoubt= */ true)
         : answer;
   }
 

@@ -131,12 +131,12 @@ public final class RangeDelete {
    * @param options the options for each request
    */
   public CompletableFuture<Progress> step(Progress before, int limit, CallOptions options) {
-    return step(before, limit, options, false);
+    return step(before, limit, options, /* prefetches= */ false);
   }
 
   /** Takes a full step, and meanwhile lists the keys of the following one. */
   public CompletableFuture<Progress> stepAndPrefetch(Progress before, CallOptions options) {
-    return step(before, MAX_STEP_KEYS, options, true);
+    return step(before, MAX_STEP_KEYS, options, /* prefetches= */ true);
   }
 
   private CompletableFuture<Progress> step(
@@ -167,7 +167,7 @@ public final class RangeDelete {
               service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
           return (batches
                   ? deleteByGroup(page.keys(), options)
-                  : delete(page.keys(), false, options))
+                  : delete(page.keys(), /* batches= */ false, options))
               .thenCompose(deleted -> {
                 long total = before.deleted + deleted.keys;
                 return deleted.failure == null
@@ -210,7 +210,7 @@ public final class RangeDelete {
     }
     CompletableFuture<DeleteResult> all = CompletableFuture.completedFuture(DeleteResult.NONE);
     for (List<KvAnswer.Key> groupKeys : byGroup.values()) {
-      all = all.thenCombine(delete(groupKeys, true, options), DeleteResult::plus);
+      all = all.thenCombine(delete(groupKeys, /* batches= */ true, options), DeleteResult::plus);
     }
     return all;
   }

@@ -85,8 +85,8 @@ public final class EtcdServer implements AutoCloseable {
     HttpConnections http =
         new HttpConnections(options, new Routes(routes, JsonErrors::of), admission, registry);
     Credentials credentials = options.credentials();
-    // Prefers HTTP/1.1: gRPC clients offer only HTTP/2, and clients that offer both (curl) send
-    // JSON.
+    // Client certificates are optional. HTTP/1.1 is preferred: gRPC clients offer only HTTP/2, and
+    // clients that offer both (curl) send JSON.
     SslContext tls = credentials == null ? null : credentials.forPublicServer("http/1.1", "h2");
     AdmissionInterceptor interceptor = new AdmissionInterceptor(admission);
     // The fast path serves small unary calls directly from their HTTP/2 frames, bypassing
@@ -110,6 +110,7 @@ public final class EtcdServer implements AutoCloseable {
             .keepAliveTimeout(PING_SECONDS, TimeUnit.SECONDS)
             .intercept(interceptor)
             .intercept(new JwtKeyRefreshInterceptor(admission.access(), network));
+    // Methods that need no login get a much lower limit on their request size.
     services.stream().map(SizeLimitedMarshaller::limit).forEach(builder::addService);
     try {
       return new EtcdServer(builder.build().start(), http, options.drain());

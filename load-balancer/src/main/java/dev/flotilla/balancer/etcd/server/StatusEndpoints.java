@@ -35,7 +35,7 @@ final class StatusEndpoints {
    * concurrent reads and writes.
    */
   private static Route getRoute(String path, Privilege privilege, Handler.Async handler) {
-    return new Route("GET", path, 0, false, privilege, handler, JsonErrors::of);
+    return new Route("GET", path, 0, /* admitted= */ false, privilege, handler, JsonErrors::of);
   }
 
   /**

@@ -82,7 +82,7 @@ final class LuaFormat {
     switch (conversion) {
       case 'c' -> {
         char c = (char) (arguments.integer(argument) & 0xff);
-        pad("", c == 0 ? "" : String.valueOf(c), false);
+        pad("", c == 0 ? "" : String.valueOf(c), /* zerosAllowed= */ false);
       }
       case 'd', 'i' -> {
         long value = arguments.longInteger(argument);
@@ -142,7 +142,7 @@ final class LuaFormat {
       result.add(text);
     } else {
       int end = precision < 0 ? text.length() : Math.min(precision, text.length());
-      pad("", ScriptText.truncateAtNul(text.substring(0, end)), false);
+      pad("", ScriptText.truncateAtNul(text.substring(0, end)), /* zerosAllowed= */ false);
     }
   }
 

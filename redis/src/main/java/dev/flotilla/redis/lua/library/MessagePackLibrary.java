@@ -44,6 +44,9 @@ final class MessagePackLibrary {
     return packer.out.finish();
   }
 
+  /**
+   * Decodes up to {@code limit} values from the byte {@code offset}, or all values if both are 0.
+   */
   private static Object unpack(LuaArguments arguments, int limit, int offset) {
     String data = arguments.text(1);
     if (offset < 0 || limit < 0) {
@@ -89,9 +92,9 @@ final class MessagePackLibrary {
       long whole = LuaNumbers.truncate(number);
       if (whole != number) {
         if ((float) number == number) {
-          out.add(0xca).addInteger(Float.floatToIntBits((float) number), 4, true);
+          out.add(0xca).addInteger(Float.floatToIntBits((float) number), 4, /* bigEndian= */ true);
         } else {
-          out.add(0xcb).addInteger(Double.doubleToLongBits(number), 8, true);
+          out.add(0xcb).addInteger(Double.doubleToLongBits(number), 8, /* bigEndian= */ true);
         }
       } else if (whole >= -32 && whole <= 127) {
         out.add((int) whole);
@@ -101,7 +104,8 @@ final class MessagePackLibrary {
         while (log2Size < 3 && magnitude >>> (8 << log2Size) != 0) {
           log2Size++;
         }
-        out.add((whole < 0 ? 0xd0 : 0xcc) + log2Size).addInteger(whole, 1 << log2Size, true);
+        out.add((whole < 0 ? 0xd0 : 0xcc) + log2Size)
+            .addInteger(whole, 1 << log2Size, /* bigEndian= */ true);
       }
     }
 
@@ -146,7 +150,7 @@ final class MessagePackLibrary {
 
     private void longHeader(int tag, int length) {
       boolean wide = length > 0xffff;
-      out.add(wide ? tag + 1 : tag).addInteger(length, wide ? 4 : 2, true);
+      out.add(wide ? tag + 1 : tag).addInteger(length, wide ? 4 : 2, /* bigEndian= */ true);
     }
   }
 
@@ -178,6 +182,7 @@ final class MessagePackLibrary {
           current.key = beginValue();
         } else {
           Object value = beginValue();
+          // checkKey() raises a Lua error for nil and NaN.
           current.table.set(arguments.machine().operators().checkKey(current.key), value);
         }
       }
@@ -197,9 +202,9 @@ final class MessagePackLibrary {
       if (tag < 0x80 || tag >= 0xe0) {
         return (double) (byte) tag;
       } else if (tag < 0x90) {
-        return table(tag & 0xf, true);
+        return table(tag & 0xf, /* isMap= */ true);
       } else if (tag < 0xa0) {
-        return table(tag & 0xf, false);
+        return table(tag & 0xf, /* isMap= */ false);
       } else if (tag < 0xc0) {
         return string(tag & 0x1f);
       }
@@ -214,8 +219,8 @@ final class MessagePackLibrary {
         case 0xd2 -> (double) (int) integer(4);
         case 0xd3 -> (double) integer(8);
         case 0xd9, 0xda, 0xdb -> string(integer(1 << (tag - 0xd9)));
-        case 0xdc, 0xdd -> table(integer(2 << (tag - 0xdc)), false);
-        case 0xde, 0xdf -> table(integer(2 << (tag - 0xde)), true);
+        case 0xdc, 0xdd -> table(integer(2 << (tag - 0xdc)), /* isMap= */ false);
+        case 0xde, 0xdf -> table(integer(2 << (tag - 0xde)), /* isMap= */ true);
         default -> throw arguments.error("Bad data format in input.");
       };
     }
@@ -232,7 +237,7 @@ final class MessagePackLibrary {
     }
 
     private long integer(int size) {
-      return LuaBuffer.integerAt(data, take(size), size, true);
+      return LuaBuffer.integerAt(data, take(size), size, /* bigEndian= */ true);
     }
 
     private int take(long length) {

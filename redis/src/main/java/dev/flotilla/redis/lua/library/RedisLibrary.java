@@ -42,8 +42,8 @@ final class RedisLibrary {
 
   static LuaTable create(LuaBudget budget, RedisRelease release) {
     return commonMembers(budget, release)
-        .function("call", a -> call(a, true))
-        .function("pcall", a -> call(a, false))
+        .function("call", a -> call(a, /* raise= */ true))
+        .function("pcall", a -> call(a, /* raise= */ false))
         .function("error_reply", RedisLibrary::errorReply)
         .function("status_reply", RedisLibrary::statusReply)
         .function("sha1hex", RedisLibrary::sha1hex)
@@ -175,6 +175,7 @@ final class RedisLibrary {
 
   private static Object checkCommand(LuaArguments arguments) {
     arguments.budget().chargeSteps(COMMAND_STEPS + 10L * arguments.count());
+    // The host is the script's interface to the database. Null means that there is no such command.
     Boolean permitted = ScriptRun.of(arguments).host.permits(command(arguments));
     if (permitted == null) {
       throw error(arguments, "Invalid command passed to redis.acl_check_cmd()");

@@ -99,6 +99,7 @@ final class ReplyConversion {
   private static LuaTable toKeyedTable(ScriptRun run, List<? extends Reply> items, int stride) {
     LuaTable table = new LuaTable(run.budget());
     for (int i = 0; i < items.size(); i += stride) {
+      // checkKey() raises a Lua error for nil and NaN.
       Object key = run.operators().checkKey(toLua(run, items.get(i)));
       table.set(key, stride == 1 ? (Object) true : toLua(run, items.get(i + 1)));
     }
@@ -150,10 +151,10 @@ final class ReplyConversion {
           normalizeFormat(format), ScriptText.bytes(run.chargeForString(text)));
     }
     if (table.get("map") instanceof LuaTable map) {
-      return Reply.map(entries(run, map, true, depth));
+      return Reply.map(entries(run, map, /* includeValues= */ true, depth));
     }
     if (table.get("set") instanceof LuaTable set) {
-      return Reply.set(entries(run, set, false, depth));
+      return Reply.set(entries(run, set, /* includeValues= */ false, depth));
     }
     List<Reply> items = new ArrayList<>();
     for (Object item = table.get(1); item != NIL; item = table.get(items.size() + 1)) {

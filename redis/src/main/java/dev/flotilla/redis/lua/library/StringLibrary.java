@@ -34,8 +34,8 @@ final class StringLibrary {
         .function("upper", a -> mapBytes(a, c -> c >= 'a' && c <= 'z' ? c - 32 : c))
         .function("reverse", StringLibrary::reverse)
         .function("format", LuaFormat::format)
-        .function("find", a -> search(a, true))
-        .function("match", a -> search(a, false))
+        .function("find", a -> search(a, /* returnsPositions= */ true))
+        .function("match", a -> search(a, /* returnsPositions= */ false))
         .function("gmatch", StringLibrary::gmatch)
         .function("gfind", StringLibrary::gmatch)
         .function("gsub", a -> a.machine().withMemoryMeasurementPaused(() -> gsub(a)))
@@ -131,7 +131,7 @@ final class StringLibrary {
       int at = indexOf(text, pattern, start, arguments.budget());
       return at < 0 ? NIL : new Object[] {at + 1.0, (double) at + pattern.length()};
     }
-    LuaPattern matcher = new LuaPattern(arguments.machine(), text, pattern, true);
+    LuaPattern matcher = new LuaPattern(arguments.machine(), text, pattern, /* mayAnchor= */ true);
     if (!matcher.find(start)) {
       return NIL;
     }
@@ -139,8 +139,9 @@ final class StringLibrary {
     return returnsPositions
         ? LuaValues.prepend(
             matcher.start() + 1.0,
-            LuaValues.prepend((double) matcher.end(), matcher.captures(false)))
-        : matcher.captures(true);
+            LuaValues.prepend(
+                (double) matcher.end(), matcher.captures(/* defaultToWholeMatch= */ false)))
+        : matcher.captures(/* defaultToWholeMatch= */ true);
   }
 
   private static boolean isPlain(String pattern, LuaBudget budget) {
@@ -179,12 +180,13 @@ final class StringLibrary {
     LuaBuiltin.Body iterator =
         call -> {
           // In gmatch, a leading ^ is not an anchor.
-          LuaPattern matcher = new LuaPattern(call.machine(), text, pattern, false);
+          LuaPattern matcher =
+              new LuaPattern(call.machine(), text, pattern, /* mayAnchor= */ false);
           if (!matcher.find(next[0])) {
             return NONE;
           }
           next[0] = Math.max(matcher.end(), matcher.start() + 1);
-          return matcher.captures(true);
+          return matcher.captures(/* defaultToWholeMatch= */ true);
         };
     // The iterator retains the text and the pattern, so they count as the script's memory.
     return new LuaBuiltin(arguments.budget(), iterator, text, pattern);
@@ -196,7 +198,8 @@ final class StringLibrary {
    */
   private static Object gsub(LuaArguments arguments) {
     String text = arguments.text(1);
-    LuaPattern matcher = new LuaPattern(arguments.machine(), text, arguments.text(2), true);
+    LuaPattern matcher =
+        new LuaPattern(arguments.machine(), text, arguments.text(2), /* mayAnchor= */ true);
     int limit = arguments.integer(4, Integer.MAX_VALUE);
     Object replacement = arguments.get(3);
     String template = arguments.machine().toText(replacement);
@@ -246,7 +249,8 @@ final class StringLibrary {
     Object value =
         replacement instanceof LuaTable
             ? machine.operators().index(replacement, matcher.capture(0))
-            : LuaValues.first(machine.call(replacement, matcher.captures(true)));
+            : LuaValues.first(
+                machine.call(replacement, matcher.captures(/* defaultToWholeMatch= */ true)));
     String text = LuaValues.isTrue(value) ? machine.toText(value) : matcher.wholeMatch();
     if (text == null) {
       throw arguments.error("invalid replacement value (a " + LuaValues.typeOf(value) + ")");

@@ -44,7 +44,7 @@ final class StructLibrary {
     LuaBuffer packed = new LuaBuffer(arguments.budget());
     int n = 2;
     while (nextField()) {
-      packed.addInteger(0, padding(packed.length()), false);
+      packed.addInteger(0, padding(packed.length()), /* bigEndian= */ false);
       switch (option) {
         case 'x' -> packed.add(0);
         case 'f' -> packed.addInteger(Float.floatToIntBits((float) number(n++)), size, bigEndian);

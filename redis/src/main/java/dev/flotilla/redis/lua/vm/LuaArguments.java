@@ -114,6 +114,7 @@ public final class LuaArguments {
   }
 
   public LuaError argumentError(int n, String problem) {
+    // The variable through which the script called this function.
     LuaVariable called = LuaVariable.calledBy(machine.frameAt(1), budget());
     String name = called == null ? "?" : called.name();
     boolean method = called != null && called.kind().equals("method");

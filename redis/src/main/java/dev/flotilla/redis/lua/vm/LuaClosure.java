@@ -50,6 +50,7 @@ public final class LuaClosure extends LuaFunction {
   @Override
   void measure(LiveMemory memory) {
     memory.add(shallowBytes(upvalues));
+    // Scanning the upvalues counts against the script's CPU limit.
     memory.chargeReferences(upvalues.length);
     memory.mark(code);
     for (Upvalue upvalue : upvalues) {

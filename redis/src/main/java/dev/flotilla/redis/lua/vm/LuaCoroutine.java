@@ -25,6 +25,7 @@ public final class LuaCoroutine extends LuaObject {
 
   private @Nullable LuaCoroutine resumer;
 
+  /** Creates a coroutine, and charges its memory to the script's budget. */
   public LuaCoroutine(LuaBudget budget, LuaClosure body) {
     super(budget, SHALLOW_BYTES);
     this.body = body;

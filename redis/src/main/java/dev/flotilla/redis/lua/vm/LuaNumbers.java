@@ -38,7 +38,7 @@ public final class LuaNumbers {
         return text;
       }
     }
-    return formatGeneral(value, digits, false, budget);
+    return formatGeneral(value, digits, /* keepTrailingZeros= */ false, budget);
   }
 
   /** Formats a number like {@code %.Ng}, or like {@code %#.Ng} if trailing zeros are kept. */

@@ -372,6 +372,10 @@ public final class LuaTable extends LuaObject {
     return "table";
   }
 
+  /**
+   * Adds this table's size to a count of the script's reachable memory, and marks the values that
+   * it references, as a garbage collector does.
+   */
   @Override
   void measure(LiveMemory memory) {
     memory.add(BASE_BYTES + (long) LINK_BYTES * keys.length);

@@ -188,6 +188,7 @@ final class Format1Log {
       Group group = new Group(readBase(record));
       group.hardState = hardState;
       while (group.lastIndex() < lastIndex) {
+        // A placeholder for an entry whose segment has been deleted.
         group.append(new StoredEntry(group.lastIndex() + 1, 0, 0, 0, null, 0, 0));
       }
       groups.put(id, group);

@@ -207,7 +207,8 @@ public final class Format1Migration {
     Set<Integer> initialVoters = initialVoters(group, wal);
     if (initialVoters.contains(self.id())) {
       // An incarnation is never 0. False means that the replica is not rejoining after data loss.
-      ReplicaRecord record = new ReplicaRecord(random.nextLong() | 1, false, HardState.INITIAL);
+      ReplicaRecord record =
+          new ReplicaRecord(random.nextLong() | 1, /* rejoining= */ false, HardState.INITIAL);
       ReplicaFile.create(disk, staged(directory), owner, group.id(), record).close();
       wal.create(group.id(), new SnapshotMeta(0, 0, Membership.ofVoters(initialVoters)));
     }
