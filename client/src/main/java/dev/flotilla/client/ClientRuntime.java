@@ -183,8 +183,8 @@ final class ClientRuntime implements AutoCloseable {
   /** Starts requests together, so that their writes can be batched into shared Raft commands. */
   List<CompletableFuture<KvAnswer>> executeAll(List<KvRequest> requests, CallOptions options) {
     // An identity is a client id and sequence number that the application supplies to deduplicate
-    // its retries. Request i then uses that number plus i, so the writes are not batched, and the
-    // loop below starts them one by one.
+    // its retries. Request i then needs its own number, that number plus i, but a shared Raft
+    // command has only one. So the loop below starts such writes one by one.
     List<KvRequest> writes =
         options.identity() == null
             ? requests.stream().filter(KvRequest::isWrite).toList()

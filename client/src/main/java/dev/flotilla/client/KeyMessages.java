@@ -52,8 +52,9 @@ final class KeyMessages {
   }
 
   /**
-   * Builds a counter increment with no limit on the sum. Both bounds are set explicitly, as in the
-   * other APIs, because the server deduplicates a retry only if it has the same fields.
+   * Builds a counter increment with no limit on the sum. Both bounds are set explicitly, as the
+   * balancer does for an HTTP request. The same increment thus has the same fields through either
+   * API, which a group needs in order to recognize it as a retry.
    */
   static Add.Builder add(byte[] key, long delta) {
     return Add.newBuilder()

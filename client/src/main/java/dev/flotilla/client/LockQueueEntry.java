@@ -134,7 +134,7 @@ final class LockQueueEntry implements AutoCloseable {
       return !predecessor.next(time).isEmpty();
     } catch (NotAppliedException e) {
       if (e.reason() == Outcome.Reason.INVALID) {
-        return true; // the history has just been compacted
+        return true; // the history was compacted, so a change may have been missed
       }
       throw e;
     }

@@ -41,8 +41,9 @@ final class OpenLeases {
   }
 
   /**
-   * Waits for a revocation, even on an interrupted thread: its process may be about to end, and
-   * other clients would then wait until the lease expires. The thread stays interrupted.
+   * Waits for a revocation, even on an interrupted thread. Otherwise the process might exit before
+   * the revocation is sent, and the lease's keys and locks would remain until it expires. The
+   * thread stays interrupted.
    */
   void await(CompletableFuture<Void> revoked, Duration timeout) {
     if (!isClientThread.getAsBoolean()) {

@@ -30,8 +30,9 @@ final class TransactionScheduler {
   private final long arrivalOrder = ARRIVALS.incrementAndGet();
 
   /**
-   * The keys that have caused conflicts. Of the keys that a retry reads without writing, only these
-   * are locked, so that readers do not wait for each other.
+   * The keys that have caused conflicts, which a retry locks exclusively. Other keys that it only
+   * reads are not locked, so that transactions that merely read the same key do not wait for each
+   * other.
    */
   private final Set<ByteString> changedKeys = new LinkedHashSet<>();
 

@@ -28,7 +28,6 @@ public final class RouterGroupCalls implements GroupCalls {
 
   @Override
   public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
-    // True declares that the response may be large.
     return send(
         new RawRequest.Query(group, query, Consistency.LINEARIZABLE, /* large= */ true),
         timeoutNanos);

@@ -126,8 +126,8 @@ final class ChangeHistory {
     int reason = record.keyExpiryMillis() == record.expiresAtMillis() ? EXPIRED : EMPTIED;
     add(KeyCodec.userKey(recordKey), record.revision(), null, record.type().getNumber() | reason);
     if (record.changeRevision() != record.revision()) {
-      // An expiry is not assigned a revision, so it is reported at the revision after the key's
-      // last change.
+      // An expiry consumes no revision, and counts as the revision after the key's change revision.
+      // The event above carries only the value's revision, so a note supplies that number.
       add(KeyCodec.userKey(recordKey), record.changeRevision() + 1, ByteString.EMPTY, NOTE);
     }
   }
@@ -220,8 +220,8 @@ final class ChangeHistory {
       return resultWithBounds().setStatus(Status.STATUS_COMPACTED);
     }
     EventPage page = page(query);
-    // Report an undeliverable entry as compacted. Old clients, which know only string values,
-    // surface that to their user, but would silently retry any error.
+    // Report an undeliverable entry (see page()) as compacted, which tells the watcher that it has
+    // missed events. With any other error, old clients would silently retry the same entry forever.
     return page == null
         ? resultWithBounds()
             .setStatus(Status.STATUS_COMPACTED)

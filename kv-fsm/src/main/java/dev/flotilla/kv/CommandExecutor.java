@@ -44,15 +44,16 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Applies one command from the Raft log to a group's key-value state. No client input causes an
- * exception, because every replica must produce the same result (H30 in docs/internals/hazards.md).
- * Results report the group's epoch (the version of its slot assignment) where a client may need it.
+ * Applies one command from the Raft log to a group's key-value state. Invalid client input yields
+ * an error result, never an exception, which would stop every replica at the same entry (H30 in
+ * docs/internals/hazards.md). Results report the group's epoch (the version of its slot assignment)
+ * where a client may need it.
  *
  * <p>The checks run in this order: the command is valid; the group serves the slot when the command
  * is applied, regardless of when it was sent; the size limits hold; the command is not a duplicate;
  * the key is not locked; the write's condition holds. Only a result that reaches the last check is
- * stored in the client's session, which deduplicates retries. After an earlier check fails, a retry
- * either fails again or goes to the slot's owner.
+ * stored in the client's session, which deduplicates retries. A command that fails an earlier check
+ * has no effect, so its retry is simply checked again, by the group that then owns the slot.
  *
  * <p>Transactions use two-phase commit: Prepare locks keys, Commit stores the decision in the
  * primary slot, Resolve applies or drops the locked writes, and Forget deletes the decision. A
@@ -68,10 +69,7 @@ final class CommandExecutor {
   private final Runnable reclaimSpace;
   private final SessionTable sessions;
 
-  /**
-   * Executes single-key operations. The last argument of its {@code execute} says that the key is
-   * known to be new.
-   */
+  /** Executes single-key operations. */
   private final KeyValues keyValues;
 
   private final ParticipantSteps participantSteps;
@@ -194,15 +192,15 @@ final class CommandExecutor {
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
     long keys = (long) before - records.intents().count();
-    // A large transaction needs many Resolves, and the leader throttles them so that watchers keep
-    // up with the resulting events. They come from the coordinator, which alone sets maxRecords, or
-    // from a background task that finishes abandoned transactions. Only the coordinator pauses
-    // between big Resolves to let other clients run, so the throttle holds the task back while the
-    // coordinator is sending them.
+    // A large transaction needs many Resolves. Its coordinator, which alone sets maxRecords, pauses
+    // between big ones to let other clients run. The background task that finishes abandoned
+    // transactions would fill those pauses with its own Resolves, so make the throttle delay that
+    // task while the coordinator has more to send.
     if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
       state.resolveThrottle().recordCoordinatorStep(state.clockMillis());
     }
-    // Charge the throttle for the messages that watchers may receive for the resolved keys.
+    // The throttle also delays Resolves so that watchers can keep up. Charge it for the messages
+    // that they may receive for the resolved keys.
     if (keys > 0) {
       long now = state.clockMillis();
       state
@@ -368,8 +366,9 @@ final class CommandExecutor {
 
   private static CommandResult result(Command command, SessionTable.Answer answer) {
     return switch (answer) {
-      // Also compare the kind of command, because fingerprints can collide, and sessions from
-      // storage format 1 match every command.
+      // The stored result may belong to another command, because fingerprints can collide, and
+      // sessions from storage format 1 have none. Reject a result of another kind, which could not
+      // be decoded below.
       case SessionTable.Completed stored
           when BatchResult.isBatchResult(stored.bytes()) != command.hasBatch()
               || TxnAnswer.isTransactionResult(stored.bytes()) != command.hasCommit() ->

@@ -14,9 +14,10 @@ final class FullDisk {
   /**
    * Returns whether the command frees disk space. Deletes, ticks (which remove expired keys),
    * outgoing slot migrations and quota commands do. The steps that end a two-phase commit (Abort,
-   * Resolve to release its locks, and Forget to delete its decision) also count, because its keys
-   * can be neither read nor deleted until they apply. So do transaction steps that store no value,
-   * because a group cannot tell whether their conditions guard deletes in other groups.
+   * Resolve to release its locks, and Forget to delete its decision) also count, because the
+   * transaction's keys can be neither read nor deleted while they are locked. So does a step that
+   * stores no value: its transaction may delete keys in other groups, and would fail if this group
+   * rejected the step.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);

@@ -11,9 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The invalidation log (the "journal" on the wire): a bounded log of a group's recently changed
  * keys, which balancers poll to keep their caches coherent. The log is not part of the replicated
- * state. It is active only while it has readers, so it costs followers nothing. A change's position
- * is its sequence number since the log was activated, and a reader's cursor holds the log's id and
- * the next position to read.
+ * state. It is active only while it has readers, and balancers poll only the leader, so it costs
+ * followers nothing. A change's position is its sequence number since the log was activated, and a
+ * reader's cursor holds the log's id and the next position to read.
  *
  * <p>The apply thread stages changes, and publishes them with the Raft log index of their batch.
  * Any thread may read published changes.

@@ -14,9 +14,10 @@ import dev.flotilla.slot.Slots;
 import java.util.Optional;
 
 /**
- * Serves the leader's side of a roll call, the ReadIndex-style quorum check with which a balancer
- * validates its cache. A response contains the changed keys from the invalidation log (the
- * "journal" on the wire), and the records that the balancer has requested for its cache.
+ * Serves the queries with which a balancer keeps its read cache current. A response contains the
+ * changed keys from the invalidation log (the "journal" on the wire), and the records that the
+ * balancer has requested for its cache. The balancer itself confirms that this replica is the
+ * leader.
  */
 final class InvalidationLogQueries {
   /** The largest cacheable value. A larger one would evict many others from a balancer's cache. */
@@ -111,8 +112,8 @@ final class InvalidationLogQueries {
 
   /**
    * Reads a key's record. Expiry is judged by the applied log entries' timestamps and not by the
-   * local clock. No later leader's time can be earlier, so a key reported as expired never
-   * reappears.
+   * local clock. Every later leader has those entries, so its time cannot be earlier, and a key
+   * reported as expired never reappears.
    */
   private JournalRecord read(ByteString key) {
     int slot = Slots.of(key);
@@ -120,8 +121,8 @@ final class InvalidationLogQueries {
       return UNAVAILABLE;
     }
     KeyLock lock = state.locks().findLock(slot, key);
-    // A retried read may name the lock that first blocked it, so as to ignore newer locks. This
-    // read names none.
+    // An unfinished transaction may be about to change the key. The empty SlotLock exempts no lock
+    // from this check.
     if (lock != null && lock.blocksRead(SlotLock.getDefaultInstance(), state.clockMillis())) {
       return UNAVAILABLE;
     }

@@ -177,10 +177,12 @@ final class KeyListing {
 
   /**
    * Describes the lock that blocks a listing. A lock's number is its slot's revision when it was
-   * taken. The client sends the reported number with its retry, which ignores higher-numbered locks
-   * as having been taken after the listing began. Other keys of the slot may already have newer
-   * locks whose transactions have committed, so the slot's current revision is reported instead of
-   * this lock's number.
+   * taken. The client sends the reported number with its retry, which ignores the slot's
+   * higher-numbered locks, so that new transactions cannot starve the listing.
+   *
+   * <p>The slot's current revision is reported instead of this lock's number. Another key may
+   * already have a newer lock whose transaction has committed, and a retry that ignored that lock
+   * would miss a committed write.
    */
   static LockedKey.Builder describeBlockingLock(KvState state, KeyLock lock) {
     LockedKey.Builder lockedKey = lock.toProto().toBuilder();
@@ -235,9 +237,9 @@ final class KeyListing {
   }
 
   /**
-   * Returns whether the key is known to be unexpired without reading its record. Locks and slot
-   * migrations must be ruled out, because they defer expiry: they leave an expired record in place
-   * after it is removed from the expiry index.
+   * Returns whether the key is known to be unexpired without reading its record. If a key expires
+   * while it is locked or its slot is migrating, its record stays but leaves the expiry index. Its
+   * absence from {@link #expired} then proves nothing.
    */
   private boolean isKnownToBeLive(int slot, ByteString name, byte[] recordKey) {
     return expired != null

@@ -34,10 +34,10 @@ public final class KvBulkLoad implements AutoCloseable {
   private final ExternalSorter records;
 
   /**
-   * The last id that each slot has assigned to the parts of a key, counted from 1. A running group
-   * uses its current revision as such an id, which {@link PartsId} therefore calls {@code
-   * revision}. The two kinds of id cannot collide, because the group's revisions start at the Unix
-   * time in microseconds.
+   * The last {@link PartsId} assigned in each slot, counted from 1. Such an id links a key to its
+   * parts. Its field is named {@code revision}, because a running group uses its current revision
+   * as the id. Those revisions start at the Unix time in microseconds, far above any id assigned
+   * here.
    */
   private final int[] partIds = new int[Slots.COUNT];
 

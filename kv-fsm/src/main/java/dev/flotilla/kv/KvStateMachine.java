@@ -46,7 +46,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /**
    * The command that advances the replicated clock (the latest timestamp in the applied log), so
    * that keys expire without writes. The node polls {@link #wake} for the next command to propose,
-   * and detects a change by comparing references, so the array is shared.
+   * and compares the arrays by reference, so a new array for each poll would look like a different
+   * command.
    */
   private static final byte[] TICK = encode(Tick.newBuilder());
 
@@ -54,8 +55,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
       encode(Tick.newBuilder().setBackgroundExpiry(true));
 
   /**
-   * How long before a group's first record expires the group enables background expiry. Ticks then
-   * remove most expired records, which is otherwise done while applying clients' log entries.
+   * How long before a group's first record expires the group enables background expiry. With
+   * background expiry, ticks remove most expired records. Without it, they are removed while
+   * clients' log entries are applied.
    */
   private static final long ENABLE_AHEAD_MILLIS = 1_000;
 

@@ -27,9 +27,8 @@ final class LikelyReads {
 
   /**
    * Returns the record keys to prefetch for the log entries. Nested commands, such as a
-   * transaction's operations, are included. Batches (lists of independent writes) are skipped,
-   * because each is prefetched when it executes, by the overload that omits the keys known to be
-   * absent ({@code newKeys}).
+   * transaction's operations, are included. A batch (a list of independent writes) is skipped here,
+   * and prefetched when it executes.
    */
   static List<byte[]> of(List<CommittedEntry> entries) {
     List<byte[]> keys = new ArrayList<>();
@@ -54,6 +53,10 @@ final class LikelyReads {
     }
   }
 
+  /**
+   * Returns the record keys to prefetch for a batch, except for {@code newKeys}, which are known to
+   * be absent.
+   */
   static List<byte[]> of(Batch batch, Set<ByteString> newKeys) {
     return batch.getCommandsList().stream()
         .filter(command -> CommandOperation.of(command).valueBytes(command) <= MAX_BYTES)

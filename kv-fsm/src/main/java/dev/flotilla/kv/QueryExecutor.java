@@ -200,8 +200,10 @@ final class QueryExecutor {
   }
 
   /**
-   * Returns whether the lock blocks the query. A retried query names the first lock that it met,
-   * and ignores newer locks in that slot, because they were taken after the read began.
+   * Returns whether a transaction's lock blocks the query. The client retries a blocked query with
+   * the first lock that blocked it ({@code metLock}). Newer locks in that slot are then ignored, so
+   * that they cannot starve the read. This is safe because their transactions had not committed
+   * when the read began.
    */
   static boolean mustWaitFor(KeyLock lock, Query query, long nowMillis) {
     return !query.getIgnoresLocks() && lock.blocksRead(query.getMetLock(), nowMillis);

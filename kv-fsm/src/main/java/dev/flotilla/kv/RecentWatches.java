@@ -8,10 +8,11 @@ import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 
 /**
- * Tracks the key ranges whose watchers have recently been sent delete events. A mass deletion first
- * lists the keys to delete. The listing includes {@link #watchMessagesPerDelete}, so that the
- * deletion can slow down enough for the watchers to keep up, whichever balancer or protocol they
- * use. The data is only a hint, and is neither replicated nor stored.
+ * Tracks the key ranges whose watchers have recently been sent delete events. A client that deletes
+ * a whole range first asks this group to list the keys. The group's response includes {@link
+ * #watchMessagesPerDelete}, so that the client can slow down enough for the watchers to keep up,
+ * whichever balancer or protocol they use. The data is only a hint, and is neither replicated nor
+ * stored.
  */
 final class RecentWatches {
   private static final int MAX_WATCHES = 64;

@@ -40,15 +40,15 @@ final class ResolveThrottle {
    */
   synchronized void add(long messages, int ownedSlots, long nowMillis) {
     long millis = 1_000 * messages * Slots.COUNT / Math.max(1, ownedSlots) / MESSAGES_PER_SECOND;
-    // The charge is capped, so that a group with few slots proceeds before the coordinator times
-    // out.
+    // A group with few slots has a low rate. Cap the charge, or the next Resolve could be delayed
+    // until the coordinator times out.
     drainedAtMillis = Math.max(drainedAtMillis, nowMillis) + Math.min(millis, BURST_MILLIS / 2);
     isActive |= drainedAtMillis - nowMillis > BURST_MILLIS;
   }
 
   /**
    * Blocks the resolver's steps while a coordinator is active. The coordinator pauses between its
-   * steps, and the resolver would otherwise fill those pauses.
+   * steps to let other clients' requests run, and the resolver would otherwise fill those pauses.
    */
   synchronized void recordCoordinatorStep(long nowMillis) {
     coordinatorUntilMillis = nowMillis + COORDINATOR_ACTIVE_MILLIS;
@@ -63,10 +63,10 @@ final class ResolveThrottle {
     boolean exceedsBurst = drainedAtMillis - nowMillis > BURST_MILLIS;
     isActive = exceedsBurst || nowMillis < coordinatorUntilMillis;
     Resolve resolve = command.getResolve();
-    // Only a coordinator limits the size of its steps.
+    // A coordinator always sets maxRecords, and the resolver never does.
     boolean fromResolver = resolve.getMaxRecords() == 0;
-    // Each transaction attempt has a ballot (priority number), and one ballot value is reserved for
-    // large transactions.
+    // Only large transactions are delayed. They are recognized by a reserved ballot (priority
+    // number).
     return resolve.getAttempt().getBallot() == TxnLimits.LARGE_BALLOT
         && (fromResolver ? isActive : exceedsBurst);
   }

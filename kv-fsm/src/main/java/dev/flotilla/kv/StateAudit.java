@@ -187,7 +187,9 @@ public record StateAudit(
           RecordKeys.expiry(
               intent.entry().expiresAtMillis(), KeyCodec.dataKey(slot, KeyCodec.keyOfIntent(key)));
       if (due.contains(ByteBuffer.wrap(expiry)) && deferred.add(ByteBuffer.wrap(expiry))) {
-        // Undo the hash that was added when the scan visited the key's data record.
+        // The key is due, but the intent's lock defers its expiry, so both hashes must exclude its
+        // expiry index entry. The scan has already added that entry when it visited the key's data
+        // record.
         expectedIndexHash -= StateDigest.change(expiry, null, EMPTY);
       }
     }

@@ -10,9 +10,10 @@
  * commit, and {@link dev.flotilla.kv.move} slot migration.
  *
  * <p>A replica halts on an unknown internal command (one proposed by a node). An unknown command
- * from a client is rejected instead, so a client cannot halt a replica. Clients therefore send a
- * new command, such as {@code Batch}, only once the cluster has reached the feature level
- * (cluster-wide version) that introduced it, when no older replica can join any more.
+ * from a client is rejected instead, so a client cannot halt a replica. But replicas would diverge
+ * if an older release rejected a command that a newer one applied. Clients therefore send a new
+ * command, such as {@code Batch}, only once the cluster has reached the feature level (cluster-wide
+ * version) that introduced it, which excludes replicas of older releases.
  */
 @NullMarked
 package dev.flotilla.kv;

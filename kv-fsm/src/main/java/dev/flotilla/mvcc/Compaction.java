@@ -47,8 +47,9 @@ final class Compaction {
   }
 
   /**
-   * Compacts automatically, keeping {@code keepRevisions} revisions. Compaction waits until twice
-   * as many have accumulated, so that few watches are affected.
+   * Compacts automatically, keeping {@code keepRevisions} revisions. Each compaction cancels the
+   * watches that still need the removed revisions, so it runs only once twice that number have
+   * accumulated.
    */
   void autoCompact() {
     long keep = state.settings().keepRevisions();

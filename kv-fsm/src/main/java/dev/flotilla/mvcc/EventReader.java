@@ -71,7 +71,8 @@ final class EventReader {
           });
       addEvents();
       if (nextOffset != 0 && nextRevision > query.getRevision()) {
-        // The page has complete revisions, so move this partial one to the next page.
+        // The page ends within a revision other than its first. Leave that whole revision to the
+        // next page.
         while (!events.isEmpty() && events.getLast().getKv().getModRevision() == nextRevision) {
           events.removeLast();
         }
@@ -102,9 +103,6 @@ final class EventReader {
       }
     }
 
-    /**
-     * Builds a change's event. The argument {@code true} makes {@code toProto} include the value.
-     */
     private Event event(VersionedStore.Change change) {
       Event.Builder event = Event.newBuilder();
       if (change.delete()) {

@@ -31,8 +31,9 @@ final class LeaseTable {
   private static final long MAX_SECONDS = 9_000_000_000L;
 
   /**
-   * Added to each TTL. Clients count from the renewal's reply, the server from the renewal itself.
-   * The grace period lets the holder see the expiry before other clients do.
+   * Added to each TTL. The holder counts the TTL from the renewal's reply, which is later than the
+   * renewal itself. Without this grace period, the lease's keys would be deleted while the holder
+   * still considers the lease valid.
    */
   private static final long GRACE_MILLIS = 500;
 
@@ -157,9 +158,9 @@ final class LeaseTable {
   /**
    * Generates an unused, positive id that looks random, because clients build key names from lease
    * ids. The mixing function is a bijection (SplitMix64), so generated ids repeat only after 2^62
-   * leases. Every store generates the same sequence, so an id may also have been used by a cluster
-   * whose data was copied into this one. Balancers and Java clients therefore put a random id into
-   * each grant request instead.
+   * leases. Every store generates the same sequence, so a new id may match a key name that was
+   * imported from another cluster. Balancers and Java clients avoid that by requesting a random id,
+   * which bypasses this method.
    */
   private long generateId() {
     while (true) {

@@ -14,10 +14,10 @@ import dev.flotilla.proto.mvcc.v1.Status;
 import java.io.IOException;
 
 /**
- * Executes the commands of the etcd-style MVCC store. The executor never throws for any client
- * input, because every replica must produce the same response. Client sessions, which deduplicate
- * retries, also store rejections, so that a rejected command cannot take effect when a delayed
- * duplicate arrives.
+ * Executes the commands of the etcd-style MVCC store. Invalid client input yields an error result,
+ * never an exception, which would stop every replica at the same log entry. Client sessions, which
+ * deduplicate retries, also store rejections, so that a rejected command cannot take effect when a
+ * delayed duplicate arrives.
  */
 final class MvccCommandExecutor {
   private static final Hasher64 XXH3 = Hashing.xxh3_64();

@@ -112,7 +112,7 @@ final class MvccQueryExecutor {
     if (!TxnCheck.isReadOnly(txn)) {
       throw new RefusedException(Status.STATUS_INVALID, "a query cannot write");
     }
-    // The second argument affects only deletes, which a query cannot contain.
+    // Only deletes can be deferred, and a query contains none.
     return transactions.execute(txn, /* mayDefer= */ false);
   }
 }

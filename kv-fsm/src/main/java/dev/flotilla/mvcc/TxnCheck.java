@@ -117,8 +117,9 @@ final class TxnCheck {
     }
 
     /**
-     * Adds a delete to the write set, unless it has no upper bound. etcd's clients replace all keys
-     * by combining such a delete with puts in one transaction.
+     * Adds a delete to the write set, unless its range has no upper bound. etcd's clients replace
+     * all keys by combining an unbounded delete with puts in one transaction, so those puts must
+     * not be rejected as conflicting with the delete.
      */
     private void addDelete(DeleteRangeRequest delete) {
       KeyInterval interval = KeyInterval.of(delete.getKey(), delete.getRangeEnd());

@@ -32,7 +32,8 @@ public final class Main {
   private Main() {}
 
   public static void main(String[] arguments) {
-    // Must come first: with an AOT cache, the JIT compiler is busy before main starts.
+    // Lower the OS priority of the JIT compiler's threads before anything else. With an AOT cache,
+    // they already compete for the CPU when main starts.
     if (Boolean.getBoolean("flotilla.lowerCompiler")) {
       CompilerPriority.lower();
     }

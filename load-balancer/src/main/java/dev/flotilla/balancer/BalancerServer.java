@@ -198,7 +198,6 @@ public final class BalancerServer implements AutoCloseable {
     // the metadata group may be down or have moved.
     List<String> seeds = options.seeds();
     closers.push(new LayoutRefresh(router, seeds, network, environment)::close);
-    // With true, status requests identify this process to the nodes as a balancer.
     GrpcClusterAdmin admin = new GrpcClusterAdmin(network, /* balancer= */ true);
     closers.push(admin::close);
     // Heartbeats detect which nodes this balancer cannot reach. The reachable nodes pass that list
@@ -308,8 +307,8 @@ public final class BalancerServer implements AutoCloseable {
             new WebServices(router, admission, changeFeeds, operator, registry), threads);
     closers.push(application::close);
     if (options.redis() != null && options.redis().sentinel() != null) {
-      // Sentinel clients may fail over to an idle balancer, so load the classes for Redis commands
-      // before /readyz reports readiness.
+      // A failover can send all Sentinel clients to a balancer that has never run a Redis command.
+      // Load the classes now, so that their first commands need not wait for that.
       ClassPreloader.preloadCommandPath();
     }
     WebServer web =

@@ -70,8 +70,8 @@ final class MemberLifecycle implements AutoCloseable {
 
   /**
    * Deregisters this balancer. If it was a Sentinel master, which the result of {@code leave()}
-   * reports, waits briefly so that the other Sentinels know the new master before this balancer's
-   * clients are disconnected.
+   * reports, waits briefly for the other balancers to learn of the new master. This balancer's
+   * clients will ask them for the master's address as soon as they are disconnected.
    */
   @Override
   public void close() {

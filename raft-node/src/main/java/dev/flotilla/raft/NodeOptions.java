@@ -87,12 +87,7 @@ public record NodeOptions(
       long maxWalBytes,
       int defaultTimeoutMillis,
       long diskReserveBytes) {
-    /**
-     * The default limits. A group queues 64 MiB or 16,384 requests, peers may queue 64 MiB, and
-     * entries batch 256 KiB. A log is compacted after 16 MiB or 50,000 entries, and retains 4 MiB.
-     * The shared log is limited to 256 MiB, requests time out after 5 seconds, and 64 MiB of disk
-     * space is reserved.
-     */
+    /** The default limits. */
     public static final Limits DEFAULT =
         new Limits(
             /* maxQueuedBytes= */ 64L << 20,

@@ -18,8 +18,9 @@ import java.util.function.Supplier;
  */
 public interface NodeProvider {
   /**
-   * The implementation behind {@link RaftNode}, which documents these methods. Methods added after
-   * release 0.2 have defaults, because the interface is in a public package.
+   * The implementation behind {@link RaftNode}, which documents these methods. The interface is in
+   * a public package, which must stay compatible with release 0.2, so methods added since then have
+   * defaults.
    */
   interface Node extends NodeHandler {
     CompletableFuture<Integer> leaderOf(int group);

@@ -59,8 +59,8 @@
  * so if the first reply is {@code TRYAGAIN} or {@code LOADING}, and Redisson retries the failed
  * commands. Some clients also retry after {@code READONLY}, which is therefore never sent. When a
  * resubscription gets an error, ioredis 5 terminates the process, and ioredis 6, Lettuce, Redisson
- * and go-redis receive no further messages. So instead of failing, SUBSCRIBE waits and then closes
- * the connection.
+ * and go-redis receive no further messages. So a SUBSCRIBE that meets a transient failure gets no
+ * error. It is retried for a while, and then the connection is closed.
  */
 @NullMarked
 package dev.flotilla.redis;

@@ -44,8 +44,8 @@ final class CacheScenarios {
       faults.add(new Fault(Fault.Kind.BALANCER_PAUSE, at, millis, 0, 1, random.nextInt(2)));
     }
     faults.sort(Comparator.comparingInt(Fault::atMillis));
-    // Add the two balancers and their clients, without changing the nodes' disk reserve (the free
-    // space below which they reject writes).
+    // Add the two balancers and their clients. The reserve is the free disk space below which a
+    // node rejects writes.
     return TxnScenarios.withClients(
         Scenario.Feature.CACHES, base.withFaults(faults), /* largeReserve= */ false);
   }

@@ -251,8 +251,9 @@ public final class Scenarios {
     PLACEMENT(Store.KV_AND_MVCC, placementFaults(), /* unreliableLinks= */ true),
     /**
      * Backups during slot migrations. Faults set some nodes' wall clocks ahead for good, and with
-     * them the timestamps in their groups' logs. Replicas are not relocated, because they would
-     * carry those timestamps to other nodes.
+     * them the timestamps in their groups' logs. Replicas are not relocated: on nodes with correct
+     * clocks, such a group would fail the check that its timestamps are not ahead of its nodes'
+     * clocks.
      */
     BACKUP(Store.KV_AND_MVCC, backupFaults(), /* unreliableLinks= */ true),
     /** Like {@link #ELASTIC}, with batched writes. */

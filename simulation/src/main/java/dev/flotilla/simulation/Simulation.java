@@ -101,8 +101,8 @@ public final class Simulation {
         switch (scenario.store()) {
           case KV -> new KvWorkload(world, scenario.workload(), metaChecker);
           case MVCC -> new MvccWorkload(world, scenario.workload(), List.copyOf(world.groups()));
-          // The last argument adds a client of the MVCC (etcd) store. That client may delete any
-          // key there, including the keys by which backups are checked.
+          // The last argument adds a client of the MVCC (etcd) store. Runs with backups omit that
+          // client, because it could delete the keys by which restored backups are checked.
           case KV_AND_MVCC ->
               new ElasticWorkload(world, scenario.workload(), metaChecker, !hasBackups);
         };

@@ -113,7 +113,8 @@ final class KeyFile {
       throw invalidKeyFile(keyFile);
     }
     Path file = keyFile.toRealPath();
-    // The temporary file also acts as a lock: a concurrent rotation would lose this rotation's key.
+    // The temporary file also acts as a lock, because creating it fails if it exists. Of two
+    // concurrent rotations, the later would overwrite the key that the earlier has added.
     Path next = file.resolveSibling(file.getFileName() + ".next");
     try {
       write(next, keys);

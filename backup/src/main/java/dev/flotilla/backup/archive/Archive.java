@@ -117,8 +117,9 @@ public final class Archive {
   }
 
   /**
-   * Reads a generation, which is empty if the target does not have it. An object is checked for
-   * damage only if the target's listing omits it, or shows it with a wrong size or in cold storage.
+   * Reads a generation, which is empty if the target does not have it. To find damage cheaply, only
+   * suspect objects are downloaded: those that a backup needs, but that the target's listing omits,
+   * or shows with a wrong size or in cold storage.
    */
   public Generation generation(String name) throws ArchiveException {
     IntegrityChecker integrity =

@@ -205,8 +205,9 @@ public final class DamageFallback {
   }
 
   /**
-   * Returns a point with the same cut that uses only intact objects. There is none for the cut at
-   * which a backup was taken, because the archived log does not record that cut.
+   * Returns a point with the same cut that uses only intact objects. A point without segments has
+   * no equivalent: its cut is recorded only in its backup, and not in the log that an earlier
+   * backup would replay.
    */
   private static Optional<RestorePoint> equivalentPoint(Generation generation, RestorePoint point) {
     if (point.segments().isEmpty()) {

@@ -34,13 +34,14 @@ final class GenerationReader {
   private GenerationReader() {}
 
   static Generation read(ObjectStore store, String name) throws ArchiveException {
-    // Read the inventory first, so that the listing includes everything that the inventory names.
+    // Read the inventory before listing. In the other order, a running backup could store and
+    // record an object in between, which would then appear to be missing.
     StoredInventory stored = StoredInventory.read(store, name);
     List<ArchiveException> problems = new ArrayList<>(stored.problems());
     Inventory inventory = stored.inventory();
     List<Target.ObjectInfo> objects = store.list(name + "/");
-    // The inventory is written first. A writer that was killed at that point leaves an empty
-    // generation, not a damaged one.
+    // A backup process that was killed while it wrote its first inventory leaves only temporary
+    // files or the marker. Such a generation is empty, not damaged.
     if (objects.stream()
         .map(Target.ObjectInfo::name)
         .allMatch(it ->
@@ -49,10 +50,10 @@ final class GenerationReader {
       problems.clear();
     }
     if (stored.isNumbered() && hasHoleBeyond(inventory, chains(objects))) {
-      // A segment is missing from the listing. A numbered inventory is not rewritten for every
-      // segment, so it cannot show whether the hole is real. But segments are stored in order, so a
-      // second listing must include every predecessor of a segment in the first. So raise each
-      // chain's last required segment to the last one listed, and list again.
+      // The listing has a hole among the newest segments, which the inventory does not record yet.
+      // The absent segment is either lost, or was stored while the listing ran. Segments are stored
+      // in order, so all up to the last one listed must exist by now. Add them to the inventory in
+      // memory, and list again: a segment that is still absent is lost.
       Inventory.Builder extended = inventory.toBuilder();
       chains(objects)
           .forEach((chain, log) -> StoredInventory.extend(extended, chain, log.lastSequence()));

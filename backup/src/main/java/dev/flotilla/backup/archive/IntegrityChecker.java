@@ -48,8 +48,9 @@ public final class IntegrityChecker {
    * a listing may be incomplete or overlap with a running backup.
    */
   void checkSuspects() throws ArchiveException {
-    // Scan the listing once first, because each backup's log may have thousands of segments. Even
-    // an empty object has a header and a checksum, so anything smaller is truncated.
+    // Each backup's log may have thousands of segments, so visit them only if the listing has some
+    // suspect object. Even an empty object has a header and a checksum, so anything smaller is
+    // truncated.
     long emptyObjectSize = archive.store().storedSize(0);
     boolean logIsSuspect =
         generation.objects().stream()

@@ -125,8 +125,9 @@ final class RestorePointSelector {
       return pointAt(requireSingle(matching, "the time " + Instant.ofEpochMilli(millis)), label)
           .withNotices(notices);
     }
-    // The backup process's clock may have been the wrong one, so try the time as a label. The
-    // margin keeps a time just after the archive's end from matching the label of an older cut.
+    // The cuts' times are too early if they were corrected by a clock that was behind, so try the
+    // requested time as a label. Without the margin, a time just after the archive's end could
+    // match a label that was ahead, and select an old cut.
     if (times.stream().allMatch(range -> millis > range.toMillis() + OTHER_CLOCK_MARGIN_MILLIS)
         && !withLabel(generations, millis).isEmpty()) {
       return byLabel(generations, millis)
@@ -245,7 +246,6 @@ final class RestorePointSelector {
         .filter(cut -> CutTime.of(cut) < cut.getMillis())
         .forEach(cut -> end.setClockMillis(label - cut.getMillis() + CutTime.of(cut)));
     end.addAllPositions(endPositions(backup, last, label > backup.getCut().getMillis()));
-    // The flag is false because the logs' ends are not a consistent cut.
     return new RestorePoint(generation.name(), backup, end.build(), /* consistent= */ false, log);
   }
 
@@ -271,8 +271,8 @@ final class RestorePointSelector {
       if (first != null) {
         CutPosition.Builder later =
             (position.getIndex() > first.getIndex() ? position : first).toBuilder();
-        // Keep the added-group information, because the restore may fall back to an earlier backup
-        // that lacks the group.
+        // Keep "added", which describes the group. If this backup is damaged, the restore falls
+        // back to an earlier one, which may predate the group and lack that description.
         ends.put(
             position.getGroup(),
             (position.hasAdded() ? later.setAdded(position.getAdded()) : later).build());

@@ -14,12 +14,11 @@ import java.util.List;
 
 /**
  * Extends a cut (a consistent set of log positions, one per group) with the writes up to a given
- * time. When an operator undoes a bulk deletion from a backup, this recovers the keys written in
- * the last seconds before it. Only the sharded groups, which store keys by slot, advance. The MVCC
- * groups, which serve etcd's API, stay at the cut.
+ * time. When an operator uses a backup to undo a bulk deletion, this recovers the keys written in
+ * the last seconds before the deletion. Only the sharded groups, which store keys by slot, advance.
+ * The MVCC groups, which serve etcd's API, stay at the cut.
  *
- * <p>A {@link RestorePoint} is a backup plus the log segments that lead from it to a cut. Its
- * boolean component says whether the cut's positions were taken at one instant.
+ * <p>A {@link RestorePoint} is a backup plus the log segments that lead from it to a cut.
  */
 final class RollForward {
   private RollForward() {}
@@ -42,8 +41,9 @@ final class RollForward {
       return cut;
     }
     try {
-      // A cut's timestamp follows the nodes' clocks but never goes back. So after a clock has been
-      // ahead, the timestamp differs from CutTime's estimate of the real time.
+      // The timestamps of cuts and log entries never go back, so they stay ahead of real time after
+      // a node's clock was ahead. If the cut's timestamp differs from its real time (CutTime), the
+      // entries' timestamps cannot be compared with millis.
       if (CutTime.of(cut.cut()) != cut.cut().getMillis()) {
         throw ArchiveException.refused("the cluster's time was ahead of the clocks");
       }

@@ -10,10 +10,13 @@ import java.util.Optional;
 
 /**
  * An inventory as read from backup storage. The inventory is the catalog of the backups and log
- * chains (gap-free runs of archived Raft log segments) that must exist in a generation (the
- * cluster's history between restores). It is stored either as one object that is overwritten, or as
- * a series of numbered objects. Release 0.3 knows only the first form. The numbered form therefore
- * stores a marker under the unnumbered name: an object in a format that release 0.3 rejects.
+ * chains that must exist in a generation (the cluster's history between restores). A log chain is a
+ * gap-free run of archived Raft log segments.
+ *
+ * <p>The inventory is stored either as one object that is overwritten, or as a series of numbered
+ * objects. Release 0.3 reads only the first form, and would overlook the series. To make that
+ * release fail instead, the numbered form stores a marker under the unnumbered name: an object in a
+ * format that release 0.3 rejects.
  *
  * @param inventory the content, or the default instance if it is unreadable
  * @param numbers the numbers of the numbered inventories, ascending
@@ -22,8 +25,8 @@ import java.util.Optional;
 public record StoredInventory(
     Inventory inventory, List<Long> numbers, boolean hasMarker, List<ArchiveException> problems) {
   /**
-   * Reads are retried because the backup process deletes an inventory as soon as it has stored the
-   * next one.
+   * Reads are retried because the backup process may store the next inventory, and delete the
+   * listed one, between the listing and the read.
    */
   private static final int MAX_ATTEMPTS = 3;
 

@@ -4,11 +4,11 @@ import dev.flotilla.proto.archive.v1.ArchivedCut;
 
 /**
  * Estimates the wall-clock time at which a cut (a consistent set of log positions) was taken. The
- * cut's timestamp ({@code getMillis}) follows the nodes' clocks but never goes back, so it stays
- * ahead long after a node's clock was ahead. An earlier time is therefore used if two clocks
- * confirm it: that of the backup process that archived the cut ({@code getClockMillis}), and that
- * of the node that took it ({@code getNodeClockMillis}). A single clock that is behind has no
- * effect.
+ * cut's timestamp ({@code getMillis}) follows the nodes' clocks but never goes back. If those
+ * clocks jump ahead and are then corrected, the timestamps remain too high until real time catches
+ * up. An earlier time is therefore used if two clocks confirm it: that of the backup process that
+ * archived the cut ({@code getClockMillis}), and that of the node that took it ({@code
+ * getNodeClockMillis}). A single clock that is behind has no effect.
  */
 public final class CutTime {
   /**

@@ -121,7 +121,7 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
   /**
    * Rejects an archive that extends beyond the backup progress that the metadata group has
    * recorded. This happens if an operator has replaced the nodes' data directories with older
-   * copies.
+   * copies: the archive then continues a history that the cluster has abandoned.
    *
    * @param ports the remote calls to the cluster
    */
@@ -133,8 +133,8 @@ public record ArchivedLog(Archive archive, RestorePoint end, boolean isExplicitG
     // running backup service adds in between would make the archive appear ahead.
     Generation generation = archive.generation(end.generation());
     BackupRecord record = ports.readBackupRecord();
-    // The record is keyed by the name of each archive's lease (its write lock), which the archive's
-    // inventory (catalog) stores.
+    // The record covers all of the cluster's archives. This archive's entry is found by the name of
+    // its write lease, which is stored in the archive's catalog (inventory).
     if (ObjectNames.generation(record.getGeneration()).equals(generation.name())
         && Lineage.isAheadOfRecord(generation, record, generation.inventory().getLease())) {
       throw divergedHistory("has cuts that this cluster does not know");

@@ -70,8 +70,9 @@ record GroupRebootstrap(
     for (ReplicaStatus replica : survey.replicas(group.getId()).values()) {
       term = Math.max(term, replica.getTerm());
     }
-    // The floor, at which counters resume, must also exceed the counters of lost writes. It is
-    // normally the current time in microseconds, because no counter grows by a million per second.
+    // The floor, at which counters resume, must also exceed the unknown counters of lost writes. It
+    // is normally the current time in microseconds: a counter that starts below that time grows by
+    // less than a million per second, and so never catches up.
     long floor = CounterFloor.of(highest, stateMillis * 1_000, ports.nowMicros());
     return CounterFloor.origin(Math.max(floor, minFloor), term);
   }
@@ -215,9 +216,9 @@ record GroupRebootstrap(
     SortedMap<Integer, String> addresses = new TreeMap<>();
     initialVoters.forEach(node -> addresses.put(node, survey.address(node)));
     for (int poll = 0; poll < MAX_LEADER_POLLS; poll++) {
-      // A new group records each member's incarnation (random replica id), by which it detects a
-      // lost disk. Until then, every election needs all members. A settled membership is committed
-      // and not joint.
+      // Also wait until the group has recorded each member's incarnation (a random replica id,
+      // which reveals a lost disk). Until then, an election needs the votes of all members, so the
+      // group tolerates no failure. A settled membership is committed and not joint.
       boolean isServing =
           new NodeReports(ports.statuses(addresses))
               .leaderOf(group.getId())

@@ -286,8 +286,9 @@ public record GroupRecovery(
                 .formatted(survey.names(removed)));
       }
       if (survey.state().featureLevel() < Levels.V0_3) {
-        // The feature level (the cluster-wide format version) cannot be raised first, because
-        // finalizing an upgrade needs every member.
+        // A recovery rules out a downgrade to 0.2, although the feature level (the cluster-wide
+        // format version) still allows one. Only warn, because raising the level first would need
+        // every member, including the lost ones.
         description.add("The upgrade is not finalized. Afterwards no node may go back to 0.2.");
       }
       description.addAll(describeOtherGroups(survey, group));

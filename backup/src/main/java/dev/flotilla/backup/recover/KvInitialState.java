@@ -110,8 +110,9 @@ final class KvInitialState implements InitialState {
   }
 
   /**
-   * Takes missing slots from the source group of a move. A source that was itself recovered has
-   * dropped the slots, but they remain in its old replicas, of which every recovery keeps copies.
+   * Takes missing slots from the source group of a move. If that group has already been recovered,
+   * its new state lacks the slots. A recovery keeps copies of the replicas that it replaces, so all
+   * of the group's surviving logs are tried.
    */
   private void addMoveSource(Move move, SurvivingLogs survivingLogs) throws IOException {
     GroupSpec source = state.groupSpecs().get(move.getSource());
@@ -194,9 +195,9 @@ final class KvInitialState implements InitialState {
             .findFirst()
             .orElseGet(() -> KvSettings.of(state.settings()))
             .withValueLimitAtLeast(state.desiredValueLimit());
-    // The new log begins at origin, and expiry times are shifted by 0. A move's id is a revision of
-    // the metadata group, so passing the current revision as the last move id makes the group
-    // reject the commands of all earlier moves.
+    // The new log begins at origin, and expiry times are shifted by 0. The group will reject the
+    // commands of moves whose id is at most the last argument. Move ids are revisions of the
+    // metadata group, so its current revision covers all moves that began before this recovery.
     KvRestore restore =
         new KvRestore(
             origin,

@@ -36,10 +36,10 @@ public interface LogSource {
   Replay replay(GroupSpec group, Workspace workspace, ProgressMeter progress) throws IOException;
 
   /**
-   * Returns the most up-to-date log by term and index, as in an election. Without a majority that
-   * rule is not enough: a deposed leader's log may end in a later term than a committed entry that
-   * it lacks (figure 8 of the Raft paper). So only logs that contain every entry known to be
-   * committed are considered.
+   * Returns the most up-to-date log by term and index, as in an election. That rule is certain to
+   * find every committed entry only among a majority of the logs, and fewer may have survived: a
+   * deposed leader's log may end in a later term than a committed entry that it lacks (figure 8 of
+   * the Raft paper). So only logs that contain every entry known to be committed are considered.
    */
   static <S extends LogSource> Optional<S> newest(List<S> sources) {
     LogPosition committed =

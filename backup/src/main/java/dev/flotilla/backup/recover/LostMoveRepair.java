@@ -93,8 +93,8 @@ final class LostMoveRepair implements RecoveryPlan {
     for (ReportedSlots group : ownerships) {
       epoch = Math.max(epoch, group.report().getEpoch());
     }
-    // Skip many epochs (slot table versions), because a client may have seen a newer table from the
-    // lost metadata group than any group has.
+    // The corrected table's epoch (version) must exceed that of every table that a client has. The
+    // lost metadata group may have published epochs that no group has seen, so add a wide margin.
     return Optional.of(
         new Comparison(state, TableCorrection.of(state, ownerships, epoch + (1 << 20))));
   }

@@ -16,9 +16,10 @@ final class MetaChanges {
 
   /**
    * Returns a change that removes the lost nodes, and cancels the operations in progress on the
-   * members that the group had before the recovery. A move (slot migration) first copies records,
-   * and is then committed by the metadata group's leader. The group's uncommitted moves are
-   * aborted, because that leader could otherwise commit a copy that involved the old members.
+   * members that the group had before the recovery. A move (slot migration) first copies records
+   * between two groups, and is then committed by the metadata group's leader. The group's
+   * uncommitted moves are aborted, because their records were copied from or to the old members,
+   * whose data may differ from that of the recovered group.
    */
   static StateChange fence(ClusterState state, int group, Collection<Integer> lost) {
     StateChange change = new StateChange(state).requireUnchanged(StateKeys.SLOTS);

@@ -66,8 +66,9 @@ record QuorumStatus(
             ? !voters.isEmpty() && voters.stream().allMatch(canVote)
             : isMajority(voters, MemberStatus::getLeaving, hasLog.and(canVote))
                 && isMajority(voters, MemberStatus::getArriving, hasLog.and(canVote));
-    // Any half of the voters intersects every majority, including one that committed a membership
-    // change. A membership is settled if it is committed and not joint.
+    // Any half of the voters intersects every majority, so one of them has each committed entry,
+    // and would also know of any newer committed membership. A membership is settled if it is
+    // committed and not joint.
     boolean hasEveryWrite =
         newest.getMembershipSettled()
             && 2 * voters.stream().filter(canVote).count() >= voters.size();

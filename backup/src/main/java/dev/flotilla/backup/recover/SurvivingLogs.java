@@ -116,10 +116,11 @@ final class SurvivingLogs implements AutoCloseable {
   }
 
   /**
-   * Replays the first of {@link #logs}. Timestamps never decrease along a log, so the archive is
-   * rejected as diverged if a survivor has a shorter log but a later timestamp. An archive has one
-   * generation for each period between two restores of the cluster, and the comparison is skipped
-   * if the operator chose a generation explicitly.
+   * Replays the first of {@link #logs}. If that is the archive's log, the newest survivor's log
+   * should be a prefix of it, and so cannot have a later timestamp. If it has one, the histories
+   * have diverged, and the archive is rejected. The operator can skip this comparison by naming the
+   * archive's generation (its backups between two restores of the cluster) with {@code
+   * --generation}.
    */
   Replay replayNewest(GroupSpec group, List<LogSource> logs) throws IOException {
     if (archive == null

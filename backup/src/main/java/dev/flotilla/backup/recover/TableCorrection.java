@@ -39,9 +39,9 @@ import java.util.stream.Stream;
  *   <li>A decision that a node has seen is kept, because that node may still execute it.
  *   <li>A move whose slots were activated or released is committed.
  *   <li>A frozen move whose target may be a lost group is committed too. That group may already
- *       have accepted writes to the slots, whose revisions the source would reuse. The later
- *       recovery of the lost group copies the slots from the source, and raises their revision
- *       counters.
+ *       have accepted writes to the slots. After an abort, the source would give the revisions of
+ *       those writes to different ones. The later recovery of the lost group copies the slots from
+ *       the source, and raises their revision counters.
  *   <li>Any other move is aborted.
  *   <li>A slot that no serving group owns is assigned to a lost group.
  * </ul>
@@ -325,7 +325,8 @@ final class TableCorrection {
         moves.put(source.group(), moveRecord(side, source.group(), owner, MOVE_PHASE_COMMITTED));
       }
     }
-    // Each source has only one record. Use it for the oldest move, which blocks the others.
+    // Each source has only one record. Use it for the oldest open move, because a group rejects
+    // later moves until its open one has ended.
     for (Move move : openMoves.reversed().values()) {
       if (mayReplace(move.getSource(), move.getId())) {
         moves.put(move.getSource(), move);
@@ -354,8 +355,9 @@ final class TableCorrection {
       int id = group.group();
       long next = group.hasLeader() ? finalEpochOf(group, moves) : lostEpochOf(id, reassigned);
       if (next != 0 && next != known.slots().epochOf(id)) {
-        // Watches follow slots to their new group from the log index at which they were frozen.
-        // That index is unknown for an unrecorded move, but an overestimate only restarts watches.
+        // A watch follows slots to their new group once it has read the old group's log up to the
+        // freeze. That index is unknown for an unrecorded move, so use an upper bound. At worst, a
+        // watch then assumes that it has missed changes, and restarts.
         long frozenIndex =
             Math.max(known.slots().frozenIndex(id), group.report().getAppliedIndex());
         epochs.put(

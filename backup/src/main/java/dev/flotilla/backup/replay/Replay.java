@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  * node.
  *
  * <p>An internal command, such as a step of a slot migration, that this release does not know fails
- * the replay, just as it stops a replica. An unknown client command is only rejected, as every
- * replica rejected it; otherwise any client could make a backup unusable. Comparing state hashes
- * confirms that the replicas did the same.
+ * the replay, just as it stops a replica. An unknown client command is only rejected, because any
+ * client could otherwise make a backup unusable by sending one. Comparing state hashes confirms
+ * that the replicas rejected it too.
  */
 public final class Replay implements AutoCloseable {
   /** Limits the changes that one call of the state machine holds in memory. */

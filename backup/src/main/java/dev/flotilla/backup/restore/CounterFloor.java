@@ -32,7 +32,8 @@ public final class CounterFloor {
   /**
    * The start of 2026, from which initial terms count seconds. Counting from 1970 would slow down
    * new members: as a guard against forged terms, a replica raises its term by at most 2^20 per
-   * message, so each year adds 30 heartbeats to an empty replica's catch-up time.
+   * message, so an empty replica, which starts at term 0, needs 30 heartbeats for each year
+   * counted.
    */
   private static final long FIRST_TERM_MICROS = 1_767_225_600_000_000L;
 

@@ -285,9 +285,9 @@ public final class Rebuild {
   }
 
   /**
-   * Rejects a new cluster whose feature level (the cluster-wide format version) is too low.
-   * Transactions came with release 0.4, and older nodes would misread their records and the
-   * responses cached for deduplication.
+   * Rejects a new cluster whose feature level (the cluster-wide format version) is below the
+   * backup's. Backups from before release 0.4 are exempt. That release introduced transactions,
+   * whose stored records and responses older nodes would misread.
    */
   private void requireFeatureLevel() throws IOException {
     int level =

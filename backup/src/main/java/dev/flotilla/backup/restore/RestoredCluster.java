@@ -52,9 +52,9 @@ public record RestoredCluster(
     for (Group group : groups) {
       if (Rebuild.isKv(group.layout())) {
         KvCopy copy = new KvCopy(group.engine());
-        // KvCopy reads the stored state of a group that owns slots (isKv), as opposed to an
-        // etcd-style group. No key or value exceeds the limits in that state's settings, so the
-        // scan for the largest is needed only if the new limits are lower.
+        // KvCopy reads the stored state of a group that owns slots (isKv). Its settings hold size
+        // limits that all of its keys and values satisfy, so the scan for the largest is needed
+        // only if the new limits are lower.
         if (copy.settings().maxKeyBytes() > limits.key()
             || copy.settings().maxValueBytes() > limits.value()) {
           largest = largest.max(copy.largest());

@@ -53,8 +53,9 @@ final class RestoredMeta {
     }
     changed.put(StateKeys.SLOTS, table.build());
     changed.put(StateKeys.SETTINGS, settings.toProto());
-    // Write the table of users and roles even if it is empty, because a running balancer replaces
-    // its copy only after a newer write.
+    // Write the table of users and roles even if it is empty. A balancer that outlives the restore
+    // replaces its copy only when it sees a newer write, and would otherwise keep the old cluster's
+    // users.
     changed.put(StateKeys.ACCESS, access);
 
     SortedMap<String, ByteString> keys = new TreeMap<>();

@@ -50,8 +50,9 @@ final class SlotSources {
     slots.stream()
         .forEach(slot -> {
           long revision = copy.revisionOf(slot);
-          // On a tie, prefer the serving group: a no-op command updates the deduplication state but
-          // not the revision.
+          // On a tie, prefer the group that serves the slot. Its copy may still be newer: a command
+          // that changes no key stores its result for deduplicating retries, without raising the
+          // revision.
           if (sources[slot] == null
               || revision > revisions[slot]
               || (revision == revisions[slot] && copy.serves(slot))) {
@@ -91,8 +92,8 @@ final class SlotSources {
   }
 
   /**
-   * Rejects a backup that lacks a slot, unless the slot's owner had not yet received its first slot
-   * assignment (its epoch is 0).
+   * Rejects a backup that lacks a slot. A slot may be missing if its owner had not yet received its
+   * first slot assignment (its epoch is 0), because the slot then never had keys.
    */
   void requireAllSlots(List<Replay> replayed) throws IOException {
     Optional<ByteString> stored =

@@ -18,11 +18,11 @@
  * <p>A restore point is a cut (a consistent set of log positions). A cut's timestamp comes from the
  * metadata group's replicated clock, which follows the nodes' wall clocks but never goes back, and
  * so stays ahead if those were once set ahead. A cut therefore also records the wall clocks of the
- * backup process and of the node that took it. With these, a requested time selects the right cut
- * even if the timestamp is ahead or the backup process's clock was behind. The timestamp alone is
- * used only for cuts written by release 0.3, or taken by a node whose clock was already ahead at
- * startup. In those cases a time that the timestamps jumped over selects the preceding cut, with a
- * notice.
+ * backup process and of the node that took it. If both are behind the timestamp, the later of the
+ * two counts as the cut's time. A requested time thus selects the right cut even if the timestamp
+ * is ahead or the backup process's clock was behind. The timestamp alone is used only for cuts
+ * written by release 0.3, or taken by a node whose clock was already ahead at startup. In those
+ * cases a time that the timestamps jumped over selects the preceding cut, with a notice.
  */
 @NullMarked
 package dev.flotilla.backup.restore;

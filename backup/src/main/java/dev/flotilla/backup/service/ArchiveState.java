@@ -30,8 +30,8 @@ final class ArchiveState {
   private long restorableMillis;
 
   /**
-   * Whether a restore point may have been reported to the cluster, so that its loss must be
-   * reported too.
+   * Whether a restorable time may have been reported to the cluster. A reported 0 means unchanged,
+   * so if nothing is restorable any more, the report must then say so explicitly.
    */
   private boolean hasReportedPoint;
 

@@ -53,9 +53,9 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
     Optional<SegmentName> last =
         spooled.or(
             () -> stored.isEmpty() ? Optional.empty() : Optional.of(stored.getLast().name()));
-    // A backup may depend on segments that were not uploaded yet, and the spool may have been lost
-    // since. recordedSequence() is the chain's last segment according to the inventory (the catalog
-    // in backup storage).
+    // The chain must still reach every segment that a backup or the inventory (the catalog in
+    // backup storage, see recordedSequence) refers to. It may not, if the spool was lost before
+    // those segments were uploaded.
     long requiredSequence =
         Math.max(
             generation.recordedSequence(chain),
@@ -64,8 +64,8 @@ record ChainResumption(@Nullable ChainEnd end, String newestChain, String gapRea
                 .mapToLong(backup -> backup.getNextSequence() - 1)
                 .max()
                 .orElse(0));
-    // Each run reports its progress to the cluster, and may report a segment before recording it in
-    // the inventory. lastLabel() is the highest label in backup storage.
+    // The chain must also reach the restorable time that the previous run reported to the cluster,
+    // which may be newer than the inventory. lastLabel() is the highest label in backup storage.
     ArchiveProgress reported = session.previousWriterProgress();
     if (last.isEmpty()
         || last.get().last() < requiredSequence

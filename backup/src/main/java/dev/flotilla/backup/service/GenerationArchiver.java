@@ -204,9 +204,9 @@ final class GenerationArchiver {
 
   /**
    * Refreshes the feature level (the cluster-wide format version) only periodically, because the
-   * query waits for nodes that are down. A new group forces a refresh. Release 0.3 cannot restore a
-   * group that was added after the chain's backup, so below release 0.4's level such a group ends
-   * the chain.
+   * query waits for nodes that are down. Below release 0.4's level, a new group ends the chain,
+   * because release 0.3 cannot restore a group that was added after the chain's backup. A new group
+   * therefore forces a refresh, so that an outdated level does not end the chain needlessly.
    */
   private void refreshLevel(Cut cut) throws SourceException {
     if (clock.nanoTime() - levelRefreshedNanos >= LEVEL_REFRESH_INTERVAL.toNanos()
@@ -285,8 +285,7 @@ final class GenerationArchiver {
 
   private Duration prune() throws IOException {
     damageFoundByPruning = Map.of();
-    // False means that this is not a dry run. The empty callback ignores the time at which the
-    // retention period starts.
+    // The empty callback ignores the time at which the retention period starts.
     PruneResult pruned =
         new Pruner(session, progress, /* dryRun= */ false)
             .prune(retention, collector::newestChain, _ -> {});
@@ -355,9 +354,10 @@ final class GenerationArchiver {
     }
 
     /**
-     * Records the chain in the manifest. Below the feature level of release 0.4, a group that the
-     * chain lacks will end the chain. In that case the backup is standalone, and the next chain
-     * gets another backup.
+     * Records the chain in the manifest. The exception is a backup below the feature level of
+     * release 0.4 that contains a group which the chain lacks. That group is about to end the chain
+     * (see {@code refreshLevel}), so the backup belongs to no chain, and the next chain gets
+     * another backup.
      */
     @Override
     public void attach(BackupManifest.Builder manifest) {

@@ -142,8 +142,9 @@ final class LogCollector {
       beginSegment(from.positions());
       if (cut != null) {
         requireSameHistory(cut);
-        // Release 0.3 cannot restore a group that was added after the base backup, so at its
-        // feature level a new group needs a new chain and backup.
+        // Release 0.3 can restore only the groups that existed at the backup from which it starts.
+        // At its feature level a new group is therefore not followed, and sameGroups below ends the
+        // chain. The next chain needs a new backup.
         if (featureLevel >= Levels.V0_4) {
           followAddedGroups(cut, from.nextSequence());
         }

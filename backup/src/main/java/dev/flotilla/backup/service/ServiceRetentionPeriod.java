@@ -8,10 +8,11 @@ import java.time.Duration;
 
 /**
  * The backup service's retention period, which counts back from the time that the cluster reports
- * ({@code clusterMillis}) and is extended so that a clock jump does not expire backups. On a single
- * machine the cluster and the service share a clock, and a forward jump looks like a gap in the
- * restorable times. A gap therefore counts as at most a tenth of the period. The times are those of
- * one {@link Generation}: the backups and logs stored between two restores of the cluster.
+ * ({@code clusterMillis}) and is extended so that a clock jump does not expire backups. If the
+ * cluster and the service share a machine, comparing their clocks does not reveal a forward jump,
+ * which makes all backups look old. But the jump leaves a gap in the restorable times, so each gap
+ * counts as at most a tenth of the period. The times are those of one {@link Generation}: the
+ * backups and logs stored between two restores of the cluster.
  */
 final class ServiceRetentionPeriod implements Pruner.RetentionPeriod {
   private static final int GAPS_PER_PERIOD = 10;
@@ -35,8 +36,8 @@ final class ServiceRetentionPeriod implements Pruner.RetentionPeriod {
       newestSinceNanos = clock.nanoTime();
     }
     // The part of the latest gap that elapsed on the monotonic clock is no clock jump, and counts
-    // in full. Otherwise, once full backup storage stops new backups, the old ones would never
-    // expire.
+    // in full. Otherwise full backup storage would stay full: it stops new backups, all later time
+    // is one gap, and the old backups would never expire.
     long observedGapMillis = Duration.ofNanos(clock.nanoTime() - newestSinceNanos).toMillis();
     long counted = 0;
     long skipped = 0;

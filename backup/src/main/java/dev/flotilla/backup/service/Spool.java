@@ -32,8 +32,9 @@ final class Spool {
 
   /**
    * Keeps the segments of an earlier run that directly continue their chain (gap-free run of
-   * segments) in backup storage, and deletes the others. A backup service on another machine may
-   * since have uploaded different segments with the same sequence numbers.
+   * segments) in backup storage, and deletes the others. Uploading those others could leave a gap,
+   * or conflict with different segments that a backup service on another machine has since uploaded
+   * under the same sequence numbers.
    *
    * @param generation what backup storage holds of the cluster's history since its last restore or
    *     rollback

@@ -192,7 +192,8 @@ public final class ArchiveVerifier {
   private boolean verifyLog(Generation generation, RestorePoint point) throws IOException {
     try {
       archive.readLog(point, point.groups(), progress, _ -> {});
-      // A group that was removed later is still needed to restore to the time of the backup itself.
+      // point.groups() lacks the groups that were removed after the backup. A restore to the time
+      // of the backup itself needs their logs too, so verify that point as well.
       if (!point.groups().containsAll(point.backup().getGroupsList())) {
         RestorePoint backupPoint = archive.endOf(generation, point.backup(), List.of());
         archive.readLog(backupPoint, backupPoint.groups(), ProgressMeter.silent(), _ -> {});

@@ -185,13 +185,14 @@ final class InventoryWriter {
   }
 
   private void writeNumbered(Inventory next) throws IOException {
-    // A new generation, which has no stored inventory and thus no lease name, gets the marker
-    // first. An existing one gets it last, so that the marker does not overwrite its only
-    // inventory.
+    // The marker replaces the unnumbered inventory, so it is normally written last, once a numbered
+    // inventory exists. An empty lease name means that the generation is new and has no inventory
+    // to lose, so the marker is written first.
     if (stored.getLease().isEmpty()) {
       writeMarker();
     }
-    // Even a failed write consumes its number, because the next write may have different content.
+    // Even a failed write consumes its number, unless the storage was full. The object may have
+    // been stored anyway, and the next write must not overwrite it with different content.
     long number = ++lastNumber;
     try {
       var _ = store.put(ObjectNames.inventory(generation, number), next.toByteArray(), leaseCheck);

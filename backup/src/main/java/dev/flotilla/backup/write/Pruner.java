@@ -79,8 +79,8 @@ public final class Pruner {
       RetentionPeriod period, Supplier<String> liveChain, Consumer<Instant> cutoffListener)
       throws IOException {
     Generation generation = read();
-    // Read the chain and the clocks after listing the target's objects, so that nothing in the
-    // listing is newer than they are.
+    // Read the chain and the clocks after listing the target's objects. Otherwise a chain that
+    // began in between would appear unused, and a new backup would appear to be from the future.
     String chain = liveChain.get();
     long clusterMillis = clusterMillis();
     long localMillis = session.clock().wallMillis();
@@ -186,9 +186,10 @@ public final class Pruner {
   }
 
   /**
-   * Returns whether another cluster appears to be writing {@code other}, judging by the time of its
-   * newest cut (consistent restore point). A restored cluster may run alongside the original, and
-   * the exclusive write access is a lease stored in one cluster, which the other does not see.
+   * Returns whether another cluster appears to be writing {@code other}: its newest cut (consistent
+   * restore point) is recent, and later than a backup of {@code current}. That happens if the
+   * original cluster keeps running alongside a restored one. The exclusive write access does not
+   * prevent it, because each cluster grants that access separately.
    */
   private boolean isStillWritten(Generation other, Generation current) {
     long newest = other.newestMillis();
@@ -239,9 +240,9 @@ public final class Pruner {
           // backup that the listing omitted.
           return generation.hasInventory() ? all : all.onlyReferencedObjects(generation);
         };
-    // Without an inventory, only the listing shows which backups exist, and it may omit one that
-    // needs an object. Delete only manifests, and leave other objects to the next run, which has an
-    // inventory.
+    // Even an expired backup's objects may be shared with such an omitted backup. So without an
+    // inventory, delete only manifests. This run writes an inventory, and the next one deletes the
+    // objects.
     Function<SortedSet<String>, RetentionPlan> safePlanFor =
         generation.hasInventory() ? planFor : planFor.andThen(RetentionPlan::onlyManifests);
     RetentionPlan plan = planFor.apply(expired);
@@ -259,8 +260,8 @@ public final class Pruner {
           || (plan.backups().isEmpty() && plan.objects().isEmpty())) {
         throw e;
       }
-      // A full target has no space for a new inventory, and the deletions would invalidate the old
-      // one.
+      // Assume that the target is too full for a new inventory. Delete the old one, which would
+      // list deleted backups, and free space by deleting objects as well as manifests.
       session.discardInventory();
       safePlanFor = planFor;
     }

@@ -83,8 +83,8 @@ record RetentionPlan(
         SegmentName it = segment.get();
         long end = generation.chain(it.chain()).lastSequence();
         // Keep a chain's last segment, from which archiving resumes, and the temporary file of the
-        // next one, which it may be writing. A segment covers the sequence numbers first() to
-        // last().
+        // next segment, which the archiver may still be writing. A segment covers the sequence
+        // numbers first() to last().
         unused =
             chains.contains(it.chain())
                 || replaced.contains(it)

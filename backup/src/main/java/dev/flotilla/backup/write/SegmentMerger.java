@@ -42,8 +42,8 @@ public final class SegmentMerger {
 
   /**
    * Groups consecutive segments into runs to merge. A segment's name shows only the times of its
-   * first and last cut (consistent restore point), so a run must not span a gap in the restorable
-   * times.
+   * first and last cut (consistent restore point), and all times between them count as restorable.
+   * A run therefore ends at a long gap between cuts, which the merged name would hide.
    */
   private static List<List<SegmentName>> runs(List<StoredSegment> segments) {
     List<List<SegmentName>> runs = new ArrayList<>();

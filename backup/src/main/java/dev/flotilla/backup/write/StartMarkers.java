@@ -58,8 +58,8 @@ final class StartMarkers {
   }
 
   /**
-   * Writes a marker, unless {@link #pending} finds one. Retries do not extend the protection, so
-   * that failing attempts cannot fill the storage.
+   * Writes a marker, unless {@link #pending} finds one. If each retry wrote a new marker, backups
+   * that keep failing would block pruning forever, and their files would fill the storage.
    */
   void start(String id) throws IOException {
     if (pending(generation, ObjectNames.millisOf(id)).isEmpty()) {

@@ -22,8 +22,8 @@ import java.util.function.Predicate;
 /**
  * The lease that admits one writer (backup process) at a time to a target (backup storage
  * location). The lease is stored in the cluster's metadata group. A path or URL cannot identify the
- * lease, because one target has many spellings, and two targets may have the same one. So the
- * lease's name is kept in the target's inventory (catalog).
+ * lease, because different paths may lead to one target, and the same path on two machines to
+ * different targets. So the lease's name is kept in the target's inventory (catalog).
  *
  * <p>Writers report the times of their newest backup and restore point to the metadata group, whose
  * backup record holds those times with each lease. If an operator copies a target, the copy
@@ -60,9 +60,11 @@ record TargetLease(
   static TargetLease acquire(
       ClusterSource source, Archive archive, String writer, Predicate<String> isOtherTarget)
       throws IOException {
-    // A writer renews its lease, stores a restore point, and then reports it. The record is
-    // therefore read both before and after the target is listed: the listing has everything that
-    // the first read reports, and the second read covers everything listed.
+    // Another writer may be active. It renews its lease, stores a restore point, and then reports
+    // that point. A record read before the target is listed reports only points that are already
+    // stored, so a point missing from the listing is really absent (belongsToOtherTarget). A record
+    // read afterwards shows the lease under which each listed point was stored, unless the cluster
+    // has forgotten that lease (wasRolledBack).
     BackupRecord before = source.readBackupRecord().getRecord();
     Generation current = archive.generation(ObjectNames.generation(before.getGeneration()));
     Generation known =
@@ -77,14 +79,16 @@ record TargetLease(
     SourceException leaseConflict = null;
     for (String name : candidates(recorded, location)) {
       boolean belongsToOtherTarget = reportedMillis(before, name) > Lineage.lastLabel(known);
-      // A target that was emptied, or rolled back to a copy, keeps its lease name.
+      // A name derived from this location is tried even if the target lacks reported restore
+      // points, because an operator may have emptied the target or replaced it with an older copy.
       boolean matchesLocation =
           name.equals(location)
               || name.startsWith(location + " (")
               || name.equals(archive.store().location());
-      // A name that does not match this location may be another spelling of it. Try the next name
-      // only if this lease shows restore points that this target lacks, or is free and known to
-      // belong to another target.
+      // Any other name comes from the inventory. It is either another path to this target, or names
+      // the target from which this one was copied. Assume the latter, and skip the name, only if
+      // its lease shows restore points that this target lacks, or is free and known to belong to
+      // another target.
       if (!matchesLocation
           && (belongsToOtherTarget || (isFree(after, name) && isOtherTarget.test(name)))) {
         continue;

@@ -96,9 +96,10 @@ public final class WriterSession implements AutoCloseable {
     generation = ObjectNames.generation(record.getGeneration());
     StoredInventory found = StoredInventory.read(archive.store(), generation);
     Inventory before = found.inventory();
-    // The cluster stores each lease under a name, and a writer records its lease's name in the
-    // inventory. recordedName() is the name found there just before this session acquired its
-    // lease, so any third name is from a concurrent writer.
+    // Two writers may hold leases under different names for the same target, so each records its
+    // lease's name in the inventory. recordedName() is the name found there just before this
+    // session acquired its lease. A name that is neither that one nor this session's shows that
+    // another writer has started since.
     if (!before.getLease().isEmpty()
         && !before.getLease().equals(targetLease.name())
         && !before.getLease().equals(targetLease.recordedName())) {
@@ -443,7 +444,7 @@ public final class WriterSession implements AutoCloseable {
         writer.change(next -> next.clearBackups().clearChains());
       }
     } catch (ArchiveException _) {
-      writer.discard(); // the target may be full
+      writer.discard(); // the target may be too full for a write, so delete the inventory
     }
   }
 

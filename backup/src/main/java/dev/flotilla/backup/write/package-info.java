@@ -25,8 +25,9 @@
  *   <li>If the target rejects deletions, pruning deletes what it can, and the exit code is 1.
  *   <li>The objects of an interrupted backup are kept for the next attempt, for at most seven days.
  *   <li>If the inventory is lost, a new one is written, and objects are deleted only in the next
- *       run, unless the target is full. A backup that the target's listing omits in both runs loses
- *       its objects.
+ *       run, unless the target is full. The new inventory is built from a listing of the target,
+ *       which may be incomplete. If a backup's manifest is missing from the listings of both runs,
+ *       its objects appear unreferenced and are deleted.
  * </ul>
  */
 @NullMarked

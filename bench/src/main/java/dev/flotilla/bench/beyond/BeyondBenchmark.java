@@ -55,7 +55,6 @@ public final class BeyondBenchmark extends Benchmark {
     MAINTENANCE
   }
 
-  // By default, 3 rounds of 20 seconds, after 40 seconds of warm-up.
   @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 20, /* warmup= */ 40);
 
   @Option(
@@ -259,7 +258,6 @@ public final class BeyondBenchmark extends Benchmark {
   private Reading restore(Testbed testbed, Path backups, Path scratch, PerSlotDataset data)
       throws IOException, InterruptedException {
     CappedCluster cluster = new CappedCluster(testbed, memoryBytes());
-    // With false, the nodes wait for a restore instead of bootstrapping.
     cluster.startEmpty(/* bootstrap= */ false);
     long startNanos = System.nanoTime();
     cluster.command("restore", backups.toString(), "--open", "--work-dir=" + scratch);

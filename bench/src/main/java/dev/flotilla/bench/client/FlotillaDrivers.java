@@ -34,7 +34,8 @@ public final class FlotillaDrivers implements SystemDrivers {
 
   private static final int EVENT_LOOPS = 1;
 
-  // The drivers are cached by client type, because their event loops run until the process exits.
+  // The drivers' event loops run until the process exits, so each client type's drivers are reused
+  // to avoid leaking threads.
   private final Map<String, NativeDrivers> streams = new HashMap<>();
 
   @Override

@@ -14,7 +14,7 @@ public final class RedisDrivers implements SystemDrivers {
 
   @Override
   public Driver.Factory factory(String clientType, String cluster, List<String> servers) {
-    // Send one command at a time, without WAITAOF.
+    // Send one command at a time.
     return new RespProtocol(1, /* waitsForDisks= */ false)
         .drivers(SystemDrivers.address(servers.getFirst()), TIMEOUT);
   }

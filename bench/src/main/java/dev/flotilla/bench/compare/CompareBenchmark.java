@@ -59,7 +59,6 @@ public final class CompareBenchmark extends Benchmark {
    */
   record Load(int keys, List<Integer> outstanding, double writeSeconds, double readSeconds) {}
 
-  // By default, 3 rounds of 10 seconds, each measurement after 3 seconds of warm-up.
   @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 10, /* warmup= */ 3);
 
   @Option(

@@ -58,8 +58,9 @@ record GroupParts(GrowthRun run) {
 
   /**
    * Measures scaling with each node limited to {@code share} percent of a core. All trials use one
-   * cluster with the largest group count, and write only to the keys of some groups, so the nodes
-   * are warmed up only once. Idle nodes use only their own CPU shares.
+   * cluster with the largest group count, so that the nodes are warmed up only once. A trial with
+   * fewer groups writes only to those groups' keys. Each node has a separate limit, so the idle
+   * nodes use none of the loaded nodes' shares.
    */
   void measureScaling(List<Integer> counts, int share) throws IOException, InterruptedException {
     try (ControlGroups probe = new ControlGroups()) {
@@ -67,8 +68,8 @@ record GroupParts(GrowthRun run) {
     }
     int maxGroups = Collections.max(counts);
     Deployment cluster = run.testbed().startFlotilla("--groups=" + maxGroups);
-    // Only the loaded nodes get throttled, so the automatic placement of replicas and leaders would
-    // consider them unhealthy.
+    // Only the loaded nodes reach their CPU limit. The automatic placement would consider them
+    // unhealthy, and move their leaderships away.
     new GroupsApi(cluster.address()).pausePlacement();
     try (NativeDrivers drivers = drivers(cluster)) {
       Dataset data = data();
@@ -88,8 +89,8 @@ record GroupParts(GrowthRun run) {
           .runRoundRobin(
               counts,
               (round, count) -> {
-                // Some nodes also host the metadata group, so each round starts with a different
-                // group.
+                // Some groups share their nodes with the metadata group. Each round starts with a
+                // different group, so that this extra load does not bias the results.
                 List<List<Integer>> order = new ArrayList<>(keysByGroup);
                 Collections.rotate(order, 1 - round);
                 run.runTrial(

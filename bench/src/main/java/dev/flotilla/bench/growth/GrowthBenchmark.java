@@ -81,7 +81,6 @@ public final class GrowthBenchmark extends Benchmark {
     }
   }
 
-  // By default, 3 rounds of 5 seconds, after 90 seconds of warm-up.
   @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 5, /* warmup= */ 90);
 
   @Option(

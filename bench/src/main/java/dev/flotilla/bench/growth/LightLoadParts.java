@@ -111,8 +111,8 @@ record LightLoadParts(GrowthRun run) {
 
   /**
    * Measures idle CPU usage. Other trials suspend the systems that are not being measured. Here
-   * both run concurrently, because they do not compete for cores, and suspending one would cause it
-   * extra work.
+   * both keep running, because idle systems do not compete for cores, and the elections after a
+   * suspension would count as idle usage.
    */
   void measureIdle() throws IOException, InterruptedException {
     Deployment flotilla = run.warmCluster();

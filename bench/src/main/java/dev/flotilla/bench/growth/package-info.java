@@ -25,9 +25,10 @@
  * </ul>
  *
  * <p>{@code scale} uses a separate cluster of six groups on 18 nodes, and limits each node,
- * including its JIT compilers, to 8% of a core. Each measurement writes only to the keys of some
- * groups, so any overhead that grows with the cluster's size affects all measurements. {@code
- * bench/run scale} starts a cluster of each size instead.
+ * including its JIT compilers, to 8% of a core. The measurements for one and three groups write
+ * only to those groups' keys, while all six groups keep running. The comparison therefore does not
+ * show overhead that grows with the cluster's size. {@code bench/run scale} starts a cluster of
+ * each size instead.
  */
 @NullMarked
 package dev.flotilla.bench.growth;

@@ -92,8 +92,8 @@ public final class SocketDriver<M> implements Driver {
         connection.checkDeadline(now);
       }
     }
-    // Deliver only the results queued so far, because a listener may submit an operation that fails
-    // immediately.
+    // Deliver only the results queued so far. A listener may submit an operation that fails
+    // immediately and queues another result, so draining the queue might never end.
     for (int i = completions.size(); i > 0; i--) {
       Completion next = completions.remove();
       listener.onResponse(next.connection, next.operation, next.response);

@@ -71,7 +71,8 @@ public final class BulkCommands implements AutoCloseable {
         Thread.sleep(RETRY_DELAY);
         replies.set(i, connection.call(commands.get(i)));
       }
-      // Only an error begins with "-", because generated values begin with a digit.
+      // A value is returned without its RESP type byte, but cannot be mistaken for an error,
+      // because the benchmark's values begin with a digit.
       if (replies.get(i).startsWith("-")) {
         throw new IOException(commands.get(i).getFirst() + " was refused: " + replies.get(i));
       }

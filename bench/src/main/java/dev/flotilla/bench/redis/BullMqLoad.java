@@ -61,8 +61,9 @@ record BullMqLoad(Processes processes, Process node) implements RedisLoad.Genera
     // and the unmeasured jobs.
     double[] fields = Arrays.stream(line.split(" ", -1)).mapToDouble(Double::parseDouble).toArray();
     double rate = fields[0] / fields[1];
-    // CPU time is recorded for the whole run, so the CPU time per job must include the unmeasured
-    // jobs. They are reported as lead-in: the seconds that they would take at the measured rate.
+    // The benchmark divides the CPU time of the whole run by the number of jobs, which must
+    // therefore include the unmeasured ones. They are reported as the lead-in time (the third
+    // argument): the seconds that they would take at the measured rate.
     return new Reading(rate, fields[1], fields[5] / rate, fields[2], fields[3], (long) fields[4]);
   }
 }

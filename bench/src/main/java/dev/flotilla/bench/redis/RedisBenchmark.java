@@ -336,9 +336,8 @@ public final class RedisBenchmark extends Benchmark {
     }
 
     /**
-     * Adds a part's loads for Flotilla. The last boolean of a Redis load enables {@code WAITAOF},
-     * which only Valkey needs. The first boolean of {@code formPosts} (requests to the HTTP API)
-     * and {@code pipelines} selects writes instead of reads.
+     * Adds a part's loads for Flotilla. They omit {@code WAITAOF}, which only Valkey needs. Form
+     * posts are requests to the HTTP API.
      */
     private void prepare(RedisPart part) throws IOException, InterruptedException {
       switch (part) {

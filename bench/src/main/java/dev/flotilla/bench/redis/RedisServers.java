@@ -149,7 +149,7 @@ public final class RedisServers {
       if (servers.pids().stream().anyMatch(pid -> ProcessHandle.of(pid).isEmpty())) {
         throw new IOException("the cluster in " + data + " does not run");
       }
-      // Without --processes, one process has all roles.
+      // If the cluster was started without --processes, all its servers have the same pid.
       return new Servers(
           servers.cluster(), servers.addresses(), servers.pids().stream().distinct().toList());
     }

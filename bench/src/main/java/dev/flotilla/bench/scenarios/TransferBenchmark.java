@@ -50,7 +50,6 @@ public final class TransferBenchmark extends Benchmark {
 
   private static final Pattern DONE = Pattern.compile("\"done\" *: *true");
 
-  // By default, 3 rounds of 60 seconds, after 60 seconds of warm-up.
   @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 60, /* warmup= */ 60);
 
   @Option(names = "--rate", description = "SETs per second, sent as form posts.")

@@ -29,9 +29,9 @@ record CostPart(Testbed testbed, TrialRunner runner, Scale scale) {
     int keys = scale.reduceIfQuick(Scale.KEYS);
     BulkLoader.overHttp(cluster.address(), new BulkKeys(Scale.VALUE_BYTES)).load(0, keys);
     Wrk forms = new Wrk(cluster.processes, cluster.address(), Wrk.FORM, keys, Scale.VALUE_BYTES);
-    // Warm up the reads between two write phases, because reads make the JVMs recompile shared
-    // code. Each warm-up has a name, under which it runs once per cluster, and a length in seconds.
-    // Checked reads verify their responses.
+    // The first reads make the JVMs recompile code that writes use too, so the writes are warmed up
+    // again afterwards. Each warm-up has a name, under which it runs once per cluster, and a length
+    // in seconds. Checked reads verify their responses.
     runner.warmUp(cluster, "the first writes", 8, forms::writes);
     runner.warmUp(cluster, EtcdParts.HTTP_READS_WARM_UP, 12, forms::checkedReads);
     runner.warmUp(cluster, EtcdParts.HTTP_WRITES_WARM_UP, 36, forms::writes);

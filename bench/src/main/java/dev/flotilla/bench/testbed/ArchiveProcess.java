@@ -60,9 +60,9 @@ public record ArchiveProcess(
     Files.readAllLines(processes.logFile(NAME)).stream()
         .filter(line -> line.contains("gap") || line.contains("failed"))
         .forEach(line -> testbed.log.print("%s", line));
-    // The nodes do not compact log entries that the service has yet to archive, in case it
-    // restarts. A one-off backup to the same directory replaces the service as that directory's
-    // writer, which lets them compact again.
+    // The nodes still retain the log entries that the service has not archived, so that a restarted
+    // service could continue. A one-off backup to the same directory ends that directory's
+    // continuous archiving, which lets the nodes compact their logs again.
     cluster.processes.run(
         "backup",
         testbed.command(cluster, "backup", "create", target.toString()),

@@ -15,8 +15,8 @@ import java.util.function.LongSupplier;
  */
 record WarmUp(LongSupplier compilerNanos) {
   /**
-   * The interval over which compiler activity is measured. Shorter warm-ups only prepare data or a
-   * client, and are never extended.
+   * The interval over which compiler activity is measured. A warm-up shorter than this interval is
+   * meant to prepare data or a client, not the servers' JIT, and is never extended.
    */
   private static final int SLICE_SECONDS = 12;
 

@@ -83,7 +83,6 @@ public final class TransactionsBenchmark extends Benchmark {
     }
   }
 
-  /** The defaults are 3 rounds, trials of 3 seconds, and a warm-up of 120 seconds. */
   @Mixin private Timing timing = new Timing(/* rounds= */ 3, /* seconds= */ 3, /* warmup= */ 120);
 
   @Option(

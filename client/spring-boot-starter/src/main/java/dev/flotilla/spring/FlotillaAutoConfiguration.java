@@ -73,7 +73,8 @@ public final class FlotillaAutoConfiguration {
       builder.token(new TokenFile(file));
     } else if (token != null && !token.isBlank()) {
       // Spring also binds the CLI's FLOTILLA_TOKEN variable to this property, even in applications
-      // that do not intend to use a token. A token needs a balancer, whose address is a URL.
+      // that do not intend to use a token. Only balancers accept tokens, so ignore the variable
+      // unless some address is a balancer's, which is a URL.
       if (token.equals(System.getenv("FLOTILLA_TOKEN"))
           && properties.addresses().stream().noneMatch(address -> address.contains("://"))) {
         LOG.warn("FLOTILLA_TOKEN is not used, because flotilla.addresses names no balancer");

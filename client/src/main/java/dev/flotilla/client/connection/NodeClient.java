@@ -420,7 +420,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     try {
       request.complete(reply);
     } catch (RuntimeException | Error e) {
-      // The timer would swallow a rethrown exception, and no other request would time out.
+      // Rethrowing could abort tick() before it schedules the next tick, and the remaining requests
+      // would never time out.
       log.error("a caller's reply handler failed, node {}", address, e);
     }
   }
@@ -440,7 +441,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     tickScheduled = false;
     postponedTick = null;
     deadlines.advance(System.nanoTime(), this::expire);
-    // A node that does not read must not make this client keep the requests that timed out.
+    // Drop timed-out requests here too, because nextBatch() does not run while the node is not
+    // reading from the stream.
     while (!unsent.isEmpty() && unsent.getFirst().isCompleted()) {
       unsent.removeFirst();
     }

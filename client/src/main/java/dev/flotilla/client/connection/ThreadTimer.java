@@ -61,7 +61,8 @@ public final class ThreadTimer implements Timer, AutoCloseable {
     boolean earlier;
     synchronized (this) {
       if (closed) {
-        // The client is closing, and fails its pending requests when it closes its connections.
+        // Dropping a timeout leaves no request hanging: the timer closes with its client, which
+        // fails all pending requests when it closes its connections.
         return NO_OP;
       }
       wheel.add(task, dueNanos);

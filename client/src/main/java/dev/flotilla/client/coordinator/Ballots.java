@@ -6,17 +6,19 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * A Lamport-style clock that issues ballots, the timestamps that order transactions for wait-die
- * deadlock prevention. Each transaction coordinator has one such clock. When a transaction is
- * aborted, its ballot becomes a slot's fence, up to which the slot rejects late commits. The clock
- * counts microseconds, and jumps ahead to every ballot seen in a fence or in another transaction's
- * lock. Coordinators that compete for keys thus agree on which transaction is older, without using
- * the time of day. Correctness does not depend on the clock. Thread-safe.
+ * deadlock prevention. Each transaction coordinator has one such clock. Correctness does not depend
+ * on the clock. Thread-safe.
+ *
+ * <p>Each slot stores a <i>fence</i>, the highest ballot that was aborted there, and accepts only
+ * commits with a higher ballot. The clock counts microseconds, and jumps ahead to every ballot seen
+ * in a fence or in another transaction's lock. Coordinators that compete for keys thus agree on
+ * which transaction is older, without using the time of day.
  */
 final class Ballots {
   /**
-   * The highest ballot that the clock adopts. Elapsed time alone never reaches this value, and
-   * adopting higher ballots could, through later aborts, raise every slot's fence to the maximum,
-   * above which no retry could get.
+   * The highest ballot that the clock adopts. Elapsed time alone never reaches this value. If the
+   * clock adopted a ballot near the maximum, all its later ballots would be as high. Each abort
+   * would then raise a slot's fence to the maximum, and no retry could commit there.
    */
   private static final long MAX_ADOPTED = TxnLimits.MAX_BALLOT / 2;
 

@@ -36,8 +36,9 @@ public final class Coordinator implements TxnService {
   static final String CLOSED = "the client or balancer is closing";
 
   /**
-   * The limits on open transactions exceed one group's limits on requests in flight, so that a
-   * group without a leader cannot exhaust them.
+   * The limits on open transactions exceed the router's limits on requests in flight to one group.
+   * Transactions that pile up at a group without a leader thus hit that group's limits first, and
+   * leave capacity for the other groups.
    */
   private static final long MAX_OPEN_BYTES = 2 * StepRouter.MAX_IN_FLIGHT_BYTES;
 

@@ -94,8 +94,7 @@ record LockCleanup(StepRouter router) {
     }
 
     private CompletableFuture<Boolean> sendToOwner(List<T> items) {
-      // One group owns all the slots, so the first can route the request. The argument false
-      // declares that the response is small.
+      // One group owns all the slots, so the first can route the request.
       StepRequest step =
           StepRequest.of(
               command.apply(items), slotOf.applyAsInt(items.getFirst()), /* largeAnswer= */ false);

@@ -68,7 +68,8 @@ final class SnapshotCall {
 
   /**
    * Returns the limit on value bytes to try first; a read that exceeds it is repeated with {@code
-   * limit}. Most responses are small, and nodes serve few requests for large ones at a time.
+   * limit}. A low limit comes first because it usually suffices, and because nodes serve only a few
+   * requests with a high limit at a time.
    */
   static int initialValueLimit(List<Command> reads, int limit) {
     long subRecords = 0;
@@ -128,9 +129,9 @@ final class SnapshotCall {
             .setPart(part.message().setMaxValueBytes(valueBytes))
             .setStampsOnly(stampsOnly);
     if (!stampsOnly) {
-      // A client that will write the keys back may reserve them in the first round. A reservation
-      // is an advisory lock that keeps other writers from making that write conflict again and
-      // again.
+      // A client that reads keys in order to update them may reserve them in the first round. A
+      // reservation is an advisory lock that holds off other writers, whose changes could otherwise
+      // make every attempt at the update fail.
       plan.withReservation(snapshot);
     }
     // Large responses use a separate connection, so that they delay no other requests. Many results

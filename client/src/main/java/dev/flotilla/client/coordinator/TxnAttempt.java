@@ -33,10 +33,11 @@ import org.jspecify.annotations.Nullable;
  * deduplication) stores the transaction's result. Three rules apply:
  *
  * <ol>
- *   <li>A failure in Prepare goes through Commit too. An earlier attempt with the same sequence
- *       number may have caused the failure, and then the session has the true result.
- *   <li>The session's result may be another attempt's. Only this attempt's own decision applies
- *       this attempt's locks.
+ *   <li>If an operation fails in Prepare, a Commit is still sent, and carries the failure. An
+ *       earlier attempt of the same transaction may have committed, and its writes may be why a
+ *       condition fails. The session then returns that attempt's result instead.
+ *   <li>A successful result may therefore be another attempt's. This attempt's locks are applied
+ *       only if its own decision lists them, or the writes would take effect twice.
  *   <li>An attempt that gives up drops its locks, unless a copy of its Commit may still take
  *       effect. Then only the lock resolver (the task on the nodes that finishes abandoned
  *       transactions) can end them.
@@ -292,7 +293,9 @@ final class TxnAttempt {
           mayWait(primaryPart, answer), recordConflict(answer, retryReason), this::commit);
     }
     if (answer.isKeyReserved()) {
-      // Only the session knows the outcome of an earlier copy, so resend without the reservation.
+      // If an earlier copy of this Commit may have taken effect, reporting a rejection could be
+      // wrong. Resend it to learn the outcome; commitMessage() then omits the reservation, so it is
+      // not rejected again.
       return inDoubt ? commit() : end(new KvAnswer.KeyReserved(answer.group(), answer.term()));
     }
     // Aborting an attempt raises the fence of its primary's slot, which rejects all ballots up to
@@ -334,7 +337,7 @@ final class TxnAttempt {
       return false;
     }
     if (inDoubt) {
-      return true; // the locks cannot be dropped, and would block the next attempt
+      return true; // by rule 3 the locks must stay, and they would block a new attempt
     }
     CommandResult result = refused.result();
     boolean isOlder = id.getBallot() < result.getLocked().getAttempt().getBallot();

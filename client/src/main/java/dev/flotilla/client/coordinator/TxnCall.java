@@ -177,8 +177,10 @@ final class TxnCall {
             .setAnchorSlot(plan.primarySlot())
             .build();
     // A reservation ("claim" on the wire) gives an older transaction priority on contended keys. A
-    // group checks reservations before it deduplicates, so it could reject the retry of a
-    // transaction that has already committed. A possible retry therefore carries no reservation.
+    // group checks a request's reservation before it deduplicates, so it could report a conflict
+    // for a transaction that has already committed. The reservation is therefore omitted if an
+    // earlier attempt, or an earlier call with the same caller-supplied sequence number, may have
+    // committed.
     Claim reservation = inDoubt || hasCallerIdentity ? null : plan.writeReservation();
     TxnAttempt attempt =
         new TxnAttempt(coordinator, plan, identity, deadline, id, parts, reservation);
@@ -188,8 +190,8 @@ final class TxnCall {
             .exceptionally(error -> new Result(internalError(error), /* retryable= */ false, 0))
             .thenAccept(result -> {
               inDoubt |= attempt.isInDoubt();
-              // The locks are released before responding, because the caller's next request may use
-              // the same keys.
+              // Start releasing the locks before responding, because they would block the caller's
+              // next request for the same keys.
               locksReleased =
                   CompletableFuture.allOf(locksReleased, attempt.release().thenRun(releaseTicket));
               if (ticket != null) {
@@ -198,7 +200,8 @@ final class TxnCall {
               if (result.retryable()) {
                 retry(result, attempt.hasLocked());
               } else if (plan.isPerGroupRead() && isTooLarge(result.answer())) {
-                // Read again, this time without the fallback to a locking read.
+                // The read fell back to locking, which fails if the values exceed the size limit.
+                // Repeat the lock-free read, which can return partial results.
                 afterRead(new PerGroupRead(router, plan, deadline, /* mayLock= */ false).run());
               } else {
                 finish(result.answer());
@@ -206,10 +209,7 @@ final class TxnCall {
             });
   }
 
-  /**
-   * Returns whether the values exceeded the size limit. A locking read cannot return partial
-   * results.
-   */
+  /** Returns whether the values exceeded the size limit. */
   private static boolean isTooLarge(KvAnswer answer) {
     return answer instanceof KvAnswer.OpFailed failed
         && failed.cause() instanceof Failed cause
@@ -263,15 +263,17 @@ final class TxnCall {
               OutcomeCode.UNKNOWN,
               message + last.message());
     }
-    // The group has dropped its deduplication state for this sequence number. If the router
-    // assigned the number, no earlier call can have committed with it.
+    // The group no longer knows whether this sequence number has committed. If the router assigned
+    // the number, only this call has used it, and none of its Commits is in doubt, so nothing was
+    // applied. A number that the caller supplied may have committed in an earlier call.
     if (last.code() == FailureCode.SESSION_EXPIRED) {
       String message = "too many newer commands overtook this one";
       return identity.isRouterAssigned()
           ? Failed.notApplied(group, last.term(), FailureCode.OVERLOADED, message)
           : last;
     }
-    // No Commit is in doubt, and no other step changes a key, whatever its outcome.
+    // Only a Commit can make the writes take effect, and none is in doubt. So the transaction had
+    // no effect, even if another step's outcome is unknown.
     return last.outcome().isUnknown()
         ? Failed.notApplied(group, last.term(), last.code(), "the group gave no answer to a step")
         : last;

@@ -8,10 +8,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The sequence number and fingerprint (a hash of the operations) that a transaction sends with each
- * attempt's Commit request, so that a retry session (a client session for deduplication) recognises
- * retries. The router, which sends requests to the groups' leaders, allocates a number only at the
- * first Commit, because until that number is released, the group must keep the session's results
- * for all higher numbers. Only one thread at a time may use an instance.
+ * attempt's Commit request, so that the group recognises retries. Unless the caller supplies the
+ * number, it comes from a client session of the router, which sends requests to the groups'
+ * leaders.
+ *
+ * <p>A group keeps a session's results from the lowest unreleased number on. To keep those results
+ * few, the number is allocated as late as possible, at the first Commit. Only one thread at a time
+ * may use an instance.
  */
 final class TxnIdentity {
   private final StepRouter router;
@@ -57,7 +60,8 @@ final class TxnIdentity {
   }
 
   /**
-   * Returns whether this router allocated the number, and so knows of all Commits that carry it.
+   * Returns whether the router allocated the number. If the caller supplied it instead, an earlier
+   * call may already have committed with the same number.
    */
   boolean isRouterAssigned() {
     return session != null;

@@ -67,8 +67,8 @@ final class TxnPlan {
   }
 
   /**
-   * Returns the slot of the primary key. The choice must not depend on the slot table, because this
-   * slot deduplicates a retry from any router.
+   * Returns the slot of the primary key. The choice must not depend on the slot table: only this
+   * slot can recognize a retry, which may come through a router with a different table.
    */
   int primarySlot() {
     return slots[0];
@@ -134,10 +134,10 @@ final class TxnPlan {
     if (!writes()) {
       return message.setMaxValueBytes(valueLimit);
     }
-    // A full storage quota still admits a transaction that deletes an existing key, so the group
-    // must know whether the deletes are all in its own part. This applies only to queued
-    // transactions. The others may combine the operations of several clients, and one client's
-    // delete must not admit another's writes.
+    // A full storage quota still admits a transaction that deletes an existing key. A group sees
+    // only its own part, so tell it whether to look for such a delete there, or to rely on one in
+    // another part. This applies only to queued transactions. The others may combine the operations
+    // of several clients, and one client's delete must not admit another's writes.
     int deletes = isQueued() && level >= Levels.V0_5 ? countDeletes(ops) : 0;
     if (deletes == 0) {
       return message;

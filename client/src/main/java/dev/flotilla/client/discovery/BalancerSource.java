@@ -31,7 +31,8 @@ public record BalancerSource(URI balancer, HttpClient http) implements LayoutSou
     URI prefixedUrl = BalancerUrls.of(balancer, PATH);
     URI rootUrl = balancer.resolve(PATH);
     return get(prefixedUrl, timeout)
-        // Clients before release 0.3 ignored the URL's path, so a program may pass a wrong one.
+        // Retry without the base URL's path. Releases before 0.3 ignored that path, so existing
+        // programs may pass a wrong one and must keep working.
         .thenCompose(response ->
             response.statusCode() / 100 == 4 && !prefixedUrl.equals(rootUrl)
                 ? get(rootUrl, timeout)

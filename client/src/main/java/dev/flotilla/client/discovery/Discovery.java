@@ -117,8 +117,8 @@ public final class Discovery {
         .thenAccept(layout -> onLayout(source, layout))
         .exceptionally(failure -> {
           Throwable cause = failure.getCause() == null ? failure : failure.getCause();
-          // The last attempt may be too short for an answer; its timeout must not hide the real
-          // reason.
+          // A timeout does not replace an earlier failure of this source. The overall deadline may
+          // have cut this query short, so the earlier failure is more informative.
           boolean timedOut =
               DiscoveryException.NO_ANSWER.equals(cause.getMessage())
                   || environment.ticker().nanoTime() - deadlineNanos >= 0;

@@ -61,8 +61,8 @@ public final class Rediscovery {
     }
     for (Throwable cause = failure; cause != null; cause = cause.getCause()) {
       if (cause instanceof DiscoveryException refusal && refusal.isOtherCluster()) {
-        // The router must not switch, because the other cluster has different keys, revisions and
-        // leases. The failure cause is appended to the router's "no leader" errors.
+        // The seed addresses lead to a different cluster, whose keys, revisions and leases are
+        // unrelated. The router keeps its layout, and appends this cause to its "no leader" errors.
         router.setFailureCause(refusal.getMessage() + "; connect again to use that cluster");
       }
     }

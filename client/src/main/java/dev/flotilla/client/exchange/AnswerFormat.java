@@ -186,8 +186,9 @@ public final class AnswerFormat {
     }
     if (answer.hasKeys()) {
       KeyList list = answer.getKeys();
-      // The balancer has already handled slot migrations, so the page gets the initial slot table
-      // version (1), and false for "lacks the keys of migrating slots".
+      // The slot table version (1) and "frozen" (keys of migrating slots are missing) are
+      // placeholders. They matter only for merging the groups' pages, which the balancer has
+      // already done.
       return new KvAnswer.Keys(
           group,
           term,

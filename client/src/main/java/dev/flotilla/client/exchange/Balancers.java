@@ -42,8 +42,8 @@ public final class Balancers implements AutoCloseable {
   private static final long MIN_HEADER_TIMEOUT_NANOS = 1_000_000_000L;
 
   /**
-   * The longest wait for response headers. An application that holds a distributed lock then still
-   * has time to renew its lease at another balancer.
+   * The longest wait for response headers before failing over. The request may be renewing the
+   * lease of a distributed lock, and must then reach another balancer before the lease expires.
    */
   private static final long MAX_HEADER_TIMEOUT_NANOS = 3_000_000_000L;
 

@@ -217,7 +217,8 @@ public final class CallFormat {
 
   /**
    * Sets the minimum and maximum of a counter increment explicitly, as balancers of all releases
-   * do, because deduplication recognises a retry by its fields.
+   * do. A group recognises a retry by comparing fields, so a retry through another balancer must
+   * have the same fields set.
    */
   private static Add.Builder sanitize(Add add) {
     requireNotNegative(add.getTtlMillis());
@@ -238,8 +239,8 @@ public final class CallFormat {
   }
 
   /**
-   * Normalises a condition. In a call, {@code absent} or {@code present} applies even if the field
-   * is set to false, which a group would reject.
+   * Normalises a condition. A call may set {@code absent} or {@code present} to false, which means
+   * the same as true. A group would reject false, so it is replaced.
    */
   private static Condition sanitize(Condition condition) {
     return switch (condition.getTestCase()) {

@@ -29,8 +29,9 @@ import java.util.concurrent.atomic.AtomicReference;
  */
 final class CallQueue {
   /**
-   * The number of a client's latest results that a group retains for deduplication. No more
-   * commands may overtake an unanswered one, or its retry would find no result.
+   * The number of a client's latest results that a group retains for deduplication. New commands
+   * wait while the oldest unanswered one is this many sequence numbers behind. Otherwise the group
+   * would drop that command's result, and a retry could not learn the outcome.
    */
   private static final int SESSION_WINDOW = 1_024;
 
@@ -227,7 +228,7 @@ final class CallQueue {
     loop.after(
         pauseNanos,
         () -> {
-          waiting.addFirst(call); // the session's window cannot advance past this call
+          waiting.addFirst(call); // first, because it holds up new commands (SESSION_WINDOW)
           scheduleSend();
         });
   }

@@ -86,8 +86,9 @@ final class PendingCall {
   }
 
   /**
-   * Fails a command that may already have been applied under a different user, because retries are
-   * deduplicated per user. Call before each attempt.
+   * Fails a command that may already have been applied under a different user. Retries are
+   * deduplicated per user, so a retry as the new user could apply the command twice. Call before
+   * each attempt.
    */
   void requireSameUser(String nextUser) {
     if (maybeApplied && !nextUser.equals(user)) {

@@ -89,7 +89,6 @@ public record DirectFeeds(
       reading = true;
       long startNanos = loop.nanoTime();
       loop.whenDone(
-          // False omits the keys' previous values from the events.
           reader.next(cursor, keys, /* withPrevious= */ false, options),
           (result, ignored) -> {
             reading = false;

@@ -31,10 +31,10 @@ import java.util.concurrent.CompletableFuture;
 public record HistoryReader(
     MvccService service, int group, CallOptions options, EventFilter filter) {
   /**
-   * The query for a group's newest and oldest revision. The response is small. {@code followsMoves}
-   * promises that, for slots that have migrated into the group, the caller gets the earlier events
-   * from their previous group. A group that has taken part in a migration rejects history queries
-   * without this flag.
+   * The query for a group's newest and oldest revision. The response is small. When a slot
+   * migrates, its earlier events stay in the old group's history. {@code followsMoves} declares
+   * that the client knows to read them there. A group that has taken part in a migration rejects
+   * history queries without this flag.
    */
   public static final Query REVISION_RANGE_QUERY =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();

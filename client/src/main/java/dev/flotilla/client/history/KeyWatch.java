@@ -199,9 +199,9 @@ public final class KeyWatch {
   }
 
   /**
-   * Reports lost changes and finds a new position. The old position is kept until the listener is
-   * notified, so that a watch resumed from it reports the loss too. The other groups deliver
-   * changes meanwhile.
+   * Reports lost changes, and queries the groups for a new position. Groups that have lost nothing
+   * deliver changes meanwhile. The positions sent with those changes still precede the gap, so a
+   * client that resumes from one is told of the loss too.
    */
   private void reportLoss(String reason) {
     if (positionQuery == null && !closed) {
@@ -250,8 +250,9 @@ public final class KeyWatch {
     groupWatches.put(group, groupWatch);
     Long given = positions.get(group);
     if (given == null) {
-      // A group that has had its slots from the start can be missing only from a position issued by
-      // release 0.1, which omits a group instead of recording NOT_BEGUN.
+      // A group that the position lacks is normally newer than the position, and is read from index
+      // 1. An initial group cannot be newer. Its absence means that release 0.1 issued the
+      // position, and omitted the group instead of recording NOT_BEGUN.
       boolean isInitialGroup =
           slots.slotCount(group) > 0 && !slots.groupEpochs().containsKey(group);
       positions.put(group, isInitialGroup ? NOT_BEGUN : 1L);
@@ -327,8 +328,8 @@ public final class KeyWatch {
     }
 
     void subscribe(MvccAnswer.Read groupState) {
-      // Close the old subscription last, so that the group's stream of events is never without a
-      // subscriber.
+      // Close the old subscription last. A feed that has no subscriber may restart from groupState,
+      // which can be outdated.
       Feeds.Subscription old = subscription;
       state = groupState;
       subscription =
@@ -366,8 +367,9 @@ public final class KeyWatch {
       if (!changes.isEmpty()) {
         listener.onChanges(changes, position());
       } else if (marker == null) {
-        // Report the position after a marker even without changes. A client that resumed from an
-        // older position after the source group's removal would be told that changes were lost.
+        // The events were only markers, and their source groups have been read up to the freeze.
+        // Give the client a position that shows this. If it resumed from an older one after a
+        // source group's removal, it would be told that changes were lost.
         report();
       }
     }

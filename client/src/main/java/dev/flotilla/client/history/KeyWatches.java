@@ -93,9 +93,9 @@ public final class KeyWatches implements AutoCloseable {
 
   /**
    * Queries all groups for their log positions; see {@link #positionOf}. The returned round repeats
-   * its queries until the responses are consistent with one slot table, because a watch would skip
-   * changes if its position in a slot's old group preceded the slot's migration, and its position
-   * in the new group followed it.
+   * its queries until the responses are consistent with one slot table. Otherwise a slot's old
+   * group could respond before the slot migrates, and its new group afterwards. A watch would then
+   * deliver the slot's last changes in the old group, but skip its first changes in the new one.
    *
    * @param retryFailures whether to retry a group that does not respond, instead of ending the
    *     round
@@ -134,9 +134,10 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   /**
-   * Falls back to the start of the log if a bootstrapping group does not respond, so that it does
-   * not delay watches. Such a group has had no changes. A real response is preferred, because the
-   * group's retained change history may not reach back to the start of the log.
+   * Falls back to the start of the log if a group that has never had a slot does not respond, so
+   * that a bootstrapping group does not delay watches. Such a group has no past changes that the
+   * watch could wrongly deliver. A real response is preferred, because the group's retained change
+   * history may not reach back to the start of the log.
    */
   private CompletableFuture<MvccAnswer> orLogStart(int group, CompletableFuture<MvccAnswer> state) {
     // An empty state at term 0 and log index 0.
@@ -204,8 +205,9 @@ public final class KeyWatches implements AutoCloseable {
   }
 
   private void onLayout(Layout layout) {
-    // A removed group keeps its epoch, so the count reveals a group that was created and removed
-    // between two layouts.
+    // A group may have been created, given slots and removed since the last layout, which leaves
+    // the list of groups unchanged. Its epoch stays in the slot table, so compare the number of
+    // epochs too.
     int moved = layout.slots().groupEpochs().size();
     if (!layout.kvGroups().equals(groups) || moved != migratedGroupCount) {
       groups = layout.kvGroups();

@@ -15,13 +15,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * The state machine of one attempt to acquire a lock by etcd's recipe: each contender writes a key
  * with its lease, and the oldest key holds the lock. This class does no I/O: its user sends the
- * request that {@link #step} returns, and reports the result; after a failure it performs the same
- * step again. Not thread-safe.
+ * request that {@link #step} returns, reports the result, and repeats the step after a failure. Not
+ * thread-safe.
  *
- * <p>An attempt that gives up removes its key. But a client that lost its connection may have tried
- * again with the same lease, and so with the same key. Therefore an attempt that finds its key
- * writes it again, and only the attempt that wrote it last removes it. A key that held the lock
- * before the attempt is never removed, because its client may rely on it.
+ * <p>An attempt that gives up removes its key. But a client that lost its connection may have
+ * started a second attempt with the same lease, and so with the same key, which the first attempt
+ * must then leave in place. The second attempt therefore writes the key again, and an attempt
+ * removes the key only if its own write is still the latest. A key that held the lock before the
+ * attempt is never removed, because the client may still be using the lock.
  */
 public final class Contender {
   /**
@@ -122,7 +123,8 @@ public final class Contender {
       case REWRITE -> {
         TxnRequest.Builder txn = putIfCreatedAt(createRevision);
         if (predecessor != null) {
-          // Proves that the key does not hold the lock when it is written.
+          // After the rewrite, this attempt may remove the key, so the key must not hold the lock
+          // already. An existing predecessor proves that.
           txn.addCompare(LockKeys.createdAt(predecessor.getKey(), predecessor.getCreateRevision()));
         }
         yield new Step.Write(txn.build());
@@ -180,8 +182,9 @@ public final class Contender {
     }
     KeyValue existing = result.getTxn().getResponses(0).getResponseRange().getKvs(0);
     if (existing.getLease() != lease) {
-      // Other contenders ignore this key, because it lacks the lease. If it were reused, its old
-      // create revision would put it ahead of the holder.
+      // The existing key lacks the lease, so other contenders have ignored it, and a younger one
+      // may hold the lock. Overwriting the key would keep its old create revision and make it a
+      // second holder, so it is deleted first.
       plainKeyRevision = existing.getModRevision();
       phase = Phase.DELETE_PLAIN_KEY;
       return;
@@ -223,8 +226,9 @@ public final class Contender {
     if (isFirstPage) {
       decide(foundOwnKey);
     } else {
-      // Pages need no common revision, because older keys can only disappear. But this attempt's
-      // key may have been deleted meanwhile.
+      // The pages were read at different revisions. No predecessor was missed, because keys created
+      // meanwhile are younger than this attempt's key. But that key itself may have been deleted
+      // since its page was read.
       phase = Phase.CONFIRM;
     }
   }

@@ -43,9 +43,9 @@ public final class MetaFollower implements AutoCloseable {
       new CallOptions(TimeUnit.SECONDS.toNanos(1), null);
 
   /**
-   * The timeout after which a long poll is repeated, because the replica may be partitioned. It is
-   * short because the copy may hold the slot table, without whose update requests cannot reach a
-   * migrated slot.
+   * The timeout after which a long poll is repeated, because the polled replica may be partitioned
+   * and miss changes. The timeout is short because the copy may hold the slot table: while that is
+   * stale, requests for a migrated slot go to the wrong group.
    */
   private static final CallOptions LONG_POLL = new CallOptions(TimeUnit.SECONDS.toNanos(2), null);
 
@@ -109,7 +109,7 @@ public final class MetaFollower implements AutoCloseable {
     Query query = Query.newBuilder().setRange(page).build();
     Consistency consistency = anyReplica ? Consistency.STALE : Consistency.LINEARIZABLE;
     // A replica serves a stale read only once it has applied the highest log index seen here, so
-    // that the copy never goes back in time. The last argument allows a large response.
+    // that the copy never goes back in time.
     MvccRequest read =
         new MvccRequest.Read(
             group, query, consistency, anyReplica ? cursor.index() : 0, /* large= */ true);
@@ -205,7 +205,9 @@ public final class MetaFollower implements AutoCloseable {
                       }
                     }))
             .exceptionally(failure -> {
-              // onCopy may have missed an update, and no later change may come, so reread all keys.
+              // The exception may have kept an update from reaching onCopy. Further polls would
+              // call onCopy only at the next change, which may never come, so reread and publish
+              // all keys.
               cursor = cursor.at(0);
               retry();
               return null;

@@ -9,8 +9,9 @@ import java.util.function.Supplier;
 /**
  * Reads the feature level (the cluster-wide version that enables new formats) from the metadata
  * group on demand. The router (which sends each request to its group's leader) has a copy, but that
- * is updated in the background and may be seconds behind. Concurrent callers share one read, so
- * requests that need a higher level do not overload the metadata group.
+ * is updated in the background and may be seconds behind. Any request that needs a higher level
+ * than the copy's may trigger a read, so concurrent requests share one, to avoid overloading the
+ * metadata group.
  */
 final class MetaLevel implements LevelSource {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(1);

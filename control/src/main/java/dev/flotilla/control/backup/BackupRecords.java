@@ -32,8 +32,9 @@ import java.util.stream.Stream;
  */
 public final class BackupRecords {
   /**
-   * The record's key. It is kept apart from the keys that describe nodes and groups, because every
-   * process watches those and every node writes them to disk.
+   * The record's key, which is outside the prefix of the keys that describe nodes and groups. Under
+   * that prefix, each lease renewal would be sent to every process, and make every node rewrite its
+   * copy of those keys on disk.
    */
   public static final String KEY = "backup/record";
 
@@ -166,8 +167,9 @@ public final class BackupRecords {
     if (retires) {
       return next.removeTargets(request.getTarget()).build();
     }
-    // A writer asks to leave a generation if it finds that the nodes run on older copies of their
-    // data, so that the history has forked.
+    // Start a new generation if there is none yet, or if the writer asks to leave the current one.
+    // It does so when the nodes' data has been replaced by older copies, so that their logs no
+    // longer continue the archived ones.
     if (record.getGeneration() == 0 || record.getGeneration() == request.getLeaveGeneration()) {
       next.setGeneration(random.nextLong(1, Long.MAX_VALUE))
           .clearAncestors()
@@ -194,8 +196,9 @@ public final class BackupRecords {
     ArchiveProgress.Builder progress =
         (request.hasProgress() ? request.getProgress() : known).toBuilder();
     if (!holdsLease && !request.hasProgress()) {
-      // A writer buffers log entries on its local disk before it uploads them, and already reports
-      // them as archived. A new writer may lack that buffer, so reset each group's archived index.
+      // A writer reports log entries as archived once they are on its local disk, before it uploads
+      // them. A new writer may lack that disk, so clear the archived indexes, which would let the
+      // nodes discard entries that it needs.
       progress.clearArchived();
     }
     // A timestamp of 0 means unchanged. Any other value is accepted, even an older one, because the

@@ -240,13 +240,14 @@ public final class BalancerMembership implements AutoCloseable {
 
   /**
    * Handles a successful lease renewal. Rereads the roster if the metadata group's revision has
-   * advanced, because the watch may be polling an unresponsive replica.
+   * advanced, because {@link #rosterWatch} may be stuck on an unresponsive replica and miss the
+   * change.
    */
   private CompletableFuture<Void> onLeaseRenewed(long revision) {
     renewedNanos = now();
-    // A new leader of the metadata group restarts all lease timers. Other balancers' leases are
-    // checked only after a successful write, which proves that the restart has happened, so that
-    // time without a leader does not count as missed renewals.
+    // Nobody can renew a lease while the metadata group has no leader, so healthy balancers would
+    // then look overdue. A new leader resets all leases to their full TTL. This renewal's success
+    // proves that any such reset is done, so the other balancers' leases can be judged now.
     for (BalancerRecord other : roster().alive()) {
       if (!other.getName().equals(self.getName())
           && !roster().mastersOf(other).isEmpty()
@@ -258,9 +259,10 @@ public final class BalancerMembership implements AutoCloseable {
   }
 
   /**
-   * Deregisters a master on an unresponsive host once it has missed two renewals. If that host also
-   * led the metadata group, clients would otherwise wait for an election and then for a full lease
-   * TTL.
+   * Deregisters a master on an unresponsive host once it has missed two renewals, without waiting
+   * for its lease to expire. If that host also led the metadata group, the master's clients would
+   * otherwise wait for an election, and then for the full TTL to which the new leader resets the
+   * lease.
    */
   private CompletableFuture<Void> evictIfOverdue(BalancerRecord master) {
     MetaTransaction eviction = changes().deregister(master);

@@ -192,7 +192,8 @@ final class ClusterViewBuilder {
     }
     List<Member> nonMembers = new ArrayList<>();
     for (HostedReplica other : hosted.values()) {
-      // A replica that was unreachable when it was removed does not know of its removal.
+      // A replica that was unreachable when it was removed still reports an active role, such as
+      // follower. Show it as removed.
       State state = state(other);
       nonMembers.add(
           member(
@@ -242,8 +243,8 @@ final class ClusterViewBuilder {
             .mapToLong(ClusterViewBuilder::leaderlessMillis)
             .min()
             .orElse(0);
-    // A former leader's "time since leader contact" includes the time it was leader, so go back no
-    // further than the previous poll.
+    // A former leader has had no contact with another leader since before its own term, which would
+    // overstate the outage. So date the outage no earlier than the previous poll.
     return Math.max(previous.atMillis(), atMillis - leaderlessMillis);
   }
 

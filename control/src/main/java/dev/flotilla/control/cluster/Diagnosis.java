@@ -116,7 +116,8 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       Overview overview = view.overview();
       if (overview != null) {
         overview.progress().moves().forEach(this::examine);
-        // A node that an operator has paused for maintenance, or is removing, is expected to stop.
+        // Report only "active" nodes. The others are paused for maintenance or being removed, and
+        // so are expected to stop.
         overview.nodes().stream()
             .filter(
                 node -> node.groups().isEmpty() && !node.answers() && node.state().equals("active"))
@@ -408,8 +409,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       if (groups.isEmpty() || reportedNodes.contains(node.id())) {
         return;
       }
-      // Right after a crash, the leader's last contact with the node is still recent, and does not
-      // show that the node is alive. The id in the status is 0 if the node has never responded.
+      // A leader's recent contact with the node suggests that the node is alive, and only the
+      // network from here has failed. But if the node has only just stopped responding, that
+      // contact may predate a crash. The id in the status is 0 if the node has never responded.
       boolean isRecent =
           node.status().getNode() != 0
               && view.atMillis() - node.sinceMillis() < RECENT_FAILURE_MILLIS;

@@ -109,8 +109,9 @@ final class HealthFindings {
       return Optional.of(finding(node, cause, CPU_REMEDY, Runbook.NODE_DEGRADED, 0))
           .filter(_ -> isWarm);
     }
-    // Prefer the health report's percentile, which covers the same window as the pauses checked
-    // above. The percentile in the node status also reflects earlier pauses.
+    // A process pause also makes fsyncs look slow. The health report's percentile covers the period
+    // that was just found free of frequent pauses, so prefer it. The node status covers a longer
+    // period, and could blame the disk for an earlier pause.
     long fsync =
         status.hasHealth() ? status.getHealth().getFsyncP99Micros() : status.getFsyncP99Micros();
     Phrase cause = Phrase.plain("one fsync in a hundred takes more than 100 ms");

@@ -131,7 +131,8 @@ public final class LayoutRefresh implements AutoCloseable {
       updateRouter(router, answer);
       listener.accept(answer);
       // Slow down once every seed has been polled, or the router has learned the cluster's feature
-      // level (its format version). A level below V0_2 means that no recorded level is known.
+      // level (its format version). Until it has, the router assumes the lowest level, which is
+      // below V0_2.
       boolean allSeedsPolled = pollCount >= seeds.size();
       if (allSeedsPolled || router.layout().level() >= Levels.V0_2) {
         pauseNanos = MAX_PAUSE_NANOS;

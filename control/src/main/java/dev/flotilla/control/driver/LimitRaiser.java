@@ -62,7 +62,8 @@ final class LimitRaiser {
     }
     return Optional.of(
         new StateChange(state)
-            .requireNoWrites(StateKeys.GROUP_SPECS) // a group that was just added has the old limit
+            // a group added meanwhile would lack the new limit
+            .requireNoWrites(StateKeys.GROUP_SPECS)
             .put(state.settings().toBuilder().setMaxValueBytes(bytes).build())
             .delete(StateKeys.PENDING_VALUE_LIMIT));
   }

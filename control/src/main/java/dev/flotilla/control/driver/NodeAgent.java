@@ -206,7 +206,8 @@ public final class NodeAgent implements AutoCloseable {
     } else if (leadsMeta) {
       work.add(node.bootstrapClusterState());
     }
-    // A node does not report every role change, so the node that runs the driver also polls.
+    // Keep polling while the driver runs. Not every role change produces an event that wakes the
+    // agent, and the driver must stop once this node no longer leads the metadata group.
     if (status == null || !work.isEmpty() || driver != null) {
       retryLater();
     }

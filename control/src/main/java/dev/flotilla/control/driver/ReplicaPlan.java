@@ -22,8 +22,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A node hosts a group if it is a member, a founder (one of the initial voters that bootstrap
  * the group), or the destination of a replica move. It deletes a replica when the group is removed,
- * or when the cluster state has a committed membership that excludes the node and is at least as
- * new as the replica's own. A stale state therefore never deletes a voter.
+ * or when the cluster state has a committed membership that excludes the node. That membership must
+ * be at least as new as the replica's own, or a stale state from before the node joined would
+ * delete a voter.
  *
  * <p>A {@link GroupSpec} is a group's desired state, and a {@link GroupLayout} holds its recorded
  * membership. A cluster that still uses release 0.1's formats stores no {@code GroupSpec}, so its
@@ -117,8 +118,9 @@ public record ReplicaPlan(List<Open> open, List<Delete> delete) {
   }
 
   private static boolean isRemovalCommitted(@Nullable GroupLayout group, ReplicaStatus replica) {
-    // A membership at index 0 comes from the configuration file, and no leader has committed it.
-    // The actual members may differ if the group's data predates the metadata group.
+    // A membership at index 0 was copied from the configuration file, and proves no removal: a
+    // group that is older than the metadata group may have added members that the file lacks. Such
+    // a membership therefore deletes only a replica that knows no members.
     return group != null
         && (group.getMembers().getIndex() > 0 || replica.getMembersCount() == 0)
         && !isOlder(group.getMembers(), replica.getMembershipTerm(), replica.getMembershipIndex());

@@ -16,9 +16,8 @@ import java.util.function.Supplier;
 /**
  * Sends a balancer's heartbeats to all nodes that host a replica. Each heartbeat lists the nodes
  * that the balancer cannot reach, and each recipient includes that list in its status. The metadata
- * group's leader, which polls all nodes to detect failures, thus learns which nodes the balancer
- * cannot reach, even if the leader is one of those nodes. The heartbeats stop when the
- * environment's timer shuts down.
+ * group's leader polls all nodes' statuses to detect failures, so it receives the list even if the
+ * balancer cannot reach that leader. The heartbeats stop when the environment's timer shuts down.
  */
 public final class BalancerHeartbeats {
   static final int MAX_UNREACHABLE = 64;

@@ -147,8 +147,8 @@ public final class HealthMonitor {
   }
 
   /**
-   * Logs the changed marks. A perfect health score is assumed, so that the logged state depends
-   * only on the mark.
+   * Logs the changed marks. A bad performance score would make {@code state()} return "slow", which
+   * no mark records, so a perfect score is passed.
    */
   private static void logChanges(ClusterState before, ClusterState after) {
     for (int node : after.addresses().keySet()) {

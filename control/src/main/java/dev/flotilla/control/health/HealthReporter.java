@@ -18,11 +18,12 @@ import java.util.stream.Stream;
 
 /**
  * Measures the local node's health, and summarizes a sliding window in a report. The reporter sends
- * heartbeats to the next two nodes by id, so each node has at most four links in a cluster of any
- * size. Balancers also send heartbeats to this node, each with a {@link BalancerReport} on their
- * link and on the nodes that they cannot reach. The reporter stops when its timer shuts down. The
- * timer should be dedicated to this class, because a late tick counts as a process pause.
- * Thread-safe.
+ * heartbeats to the next two nodes by id, and so receives them from the previous two: each node has
+ * at most four links in a cluster of any size. Balancers also send heartbeats to this node, each
+ * with a {@link BalancerReport} on their link and on the nodes that they cannot reach.
+ *
+ * <p>The reporter stops when its timer shuts down. The timer should run no other tasks, because
+ * they could delay a tick, which would be reported as a pause of the process. Thread-safe.
  */
 public final class HealthReporter {
   private static final int NEIGHBOURS = 2;

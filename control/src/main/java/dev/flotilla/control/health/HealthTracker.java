@@ -188,16 +188,17 @@ final class HealthTracker {
             change.put(StateKeys.HEALTH + each.getKey(), each.getValue());
           }
         });
-    // The change fails if a mark has been written in the meantime. Otherwise two concurrent drivers
-    // could each degrade a different voter of the same group.
+    // The change fails if a mark has been written in the meantime. Otherwise a deposed driver and
+    // its successor could each mark a different voter of one group as degraded, and together exceed
+    // the minority that selectDegraded allows.
     return change.requireNoWrites(StateKeys.HEALTH);
   }
 
   /**
    * Marks a node as alive. The time at which it became reachable again is kept for the period
    * {@code rejoinRetention}, so that the node is not made a leader right after it has come back.
-   * The time is stored in the metadata group because the driver often moves to another node when a
-   * data centre comes back.
+   * Keeping the time only in memory would not suffice: when a data centre comes back, the metadata
+   * group often changes its leader, which starts a new tracker.
    */
   private static void markAlive(HealthMark.Builder mark, long wallMillis, HealthSettings settings) {
     if (mark.getSilentSinceMillis() != 0) {

@@ -9,10 +9,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Sends heartbeats to one node, and measures their latency and loss. Only one heartbeat is in
- * flight at a time, so that no later packet triggers a fast retransmit. A lost packet therefore
- * shows up as a TCP retransmission timeout of 200 ms or more. A heartbeat is late if its round trip
- * exceeds the baseline ({@code fastestNanos}) by a fifth of the heartbeat interval, and lost if it
- * was also retransmitted.
+ * flight at a time, because later packets would trigger TCP's fast retransmit, which hides a loss.
+ * Without them, a lost packet delays the heartbeat by a retransmission timeout of 200 ms or more. A
+ * heartbeat is late if its round trip exceeds the baseline ({@code fastestNanos}) by a fifth of the
+ * heartbeat interval, and lost if it was also retransmitted.
  */
 final class HeartbeatLink {
   // Indexes into the totals array.

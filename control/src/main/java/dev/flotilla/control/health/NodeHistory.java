@@ -90,8 +90,9 @@ final class NodeHistory {
   }
 
   /**
-   * Returns whether other nodes have reported contact for long enough to be trusted. A leader that
-   * is new or was paused briefly treats all its followers as recently contacted (H28 in
+   * Returns whether other nodes have reported contact with this node for long enough to be trusted.
+   * A short period proves nothing: after an election or a process pause, a Raft leader resets its
+   * followers' contact times, and so briefly reports contact even with a dead one (H28 in
    * docs/internals/hazards.md).
    */
   boolean isConfirmedReachable(HealthSettings settings) {
@@ -103,8 +104,8 @@ final class NodeHistory {
   }
 
   /**
-   * Returns whether the node has scored badly for long enough to be degraded. Two reports suffice
-   * if no balancer reaches the node, because its leaders then serve no clients.
+   * Returns whether the node has scored badly for long enough to be degraded. Two polls suffice if
+   * no balancer reaches the node, because the groups that it leads are then unavailable to clients.
    */
   boolean shouldDegrade(HealthSettings settings) {
     return (unhealthyNanos > 0 && unhealthyNanos >= settings.degradedAfter().toNanos())

@@ -24,7 +24,8 @@ final class PhiAccrual {
   }
 
   void recordHeartbeat(long nowNanos, HealthSettings settings) {
-    // An outage is not recorded as a sample, because it would mask the next outage.
+    // An outage is not recorded as a sample. Its long interval would raise the mean and the
+    // deviation, and so delay the detection of the next outage.
     if (!isSuspect(nowNanos, settings)) {
       intervals[(int) (sampleCount++ % SAMPLES)] = nowNanos - lastNanos;
     }

@@ -71,7 +71,8 @@ public final class Scores {
     addMetric(
         Symptom.SYMPTOM_SLOW_FSYNC,
         // An fsync that overlaps a process pause lasts as long as the pause. If most nodes pause,
-        // it is random whose percentile is affected, so the floor is raised.
+        // chance decides which of them report such fsyncs, so a higher floor keeps their disks from
+        // counting as slow.
         mostArePaused() ? 1_000_000 : 100_000,
         fromReport(HealthReport::getFsyncP99Micros)
             .andThen(p99 -> p99.filter(micros -> micros > 0)),
@@ -86,8 +87,9 @@ public final class Scores {
         2_000,
         Scores::applyLag,
         entries -> "it has " + (long) entries + " committed entries left to apply");
-    // A utilization never exceeds the floor of 1, so this score stays at 50 or more. Moving leaders
-    // off a busy node would only move the load with them.
+    // A utilization never exceeds the floor of 1, so this score stays at 50 or more. That is
+    // intended: a node with a bad score loses its leaderships, which would only move the load to
+    // another node.
     addMetric(
         Symptom.SYMPTOM_BUSY_LOOP,
         1,

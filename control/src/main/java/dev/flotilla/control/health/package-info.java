@@ -13,7 +13,8 @@
  *   <li>The driver polls each node's status twice per second ({@link
  *       dev.flotilla.control.health.HealthMonitor}), and derives the states that depend on history:
  *       suspect, dead and degraded. These states are stored in the metadata group before anything
- *       acts on them, because moving leaderships off an unhealthy node may move the driver too.
+ *       acts on them, because the unhealthy node may lead that group. Moving its leaderships then
+ *       starts a new driver, which lacks the history.
  * </ol>
  *
  * <h2>Symptoms</h2>

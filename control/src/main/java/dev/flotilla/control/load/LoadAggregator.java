@@ -71,8 +71,9 @@ public final class LoadAggregator {
     // Each reset of the slow log increments the generation number in its settings. Entries that are
     // posted with an earlier generation are dropped.
     boolean isCurrent = slowLog.applySettings(post.getSettings());
-    // The post carries the slow log entries after the id slowAfter. They follow the stored ones
-    // without a gap, unless this node has restarted since its last reply.
+    // The post carries the slow log entries after slowAfter, the id that an earlier reply
+    // confirmed. If this node has since restarted and lost the entries up to that id, newestSlowId
+    // must not advance, so that the balancer sends them again.
     boolean isContiguous = post.getSlowAfter() <= newestSlowId;
     for (SlowEntry entry : post.getSlowList()) {
       if (isCurrent) {

@@ -206,9 +206,9 @@ final class CopyPhase {
   private CompletableFuture<?> freeze(CompletableFuture<?> imported, long workNanos) {
     long limitNanos = workNanos + SEAL_ROUND_TRIPS * calls.wanRttNanos();
     return imported
-        // Check that the metadata group is up and the move is still undecided. That group's leader
-        // coordinates moves as the "driver", and a newer leader may have committed or aborted this
-        // one.
+        // Only a commit or abort in the metadata group ends the freeze, so first check that the
+        // group is up and has recorded neither. This code runs on that group's leader (the
+        // "driver"), and a newer leader may have taken over the move.
         .thenCompose(_ -> context.moveRecords().confirmUndecided(move))
         .thenCompose(undecided -> {
           if (!undecided || sealed.isDone()) {
@@ -247,8 +247,10 @@ final class CopyPhase {
   }
 
   /**
-   * Sends a page to the target. The last page is resent until the target's clock has reached the
-   * source's time in the seal (so that no expired key reappears), or the freeze has timed out.
+   * Sends a page to the target. The seal includes the source's clock, and the target rejects it as
+   * early while its own clock is behind, because a key that has expired at the source would
+   * reappear there. The page is then resent until the target has caught up or the freeze has timed
+   * out.
    */
   private CompletableFuture<MoveResult> send(Page page) {
     ImportPage.Builder step =

@@ -38,7 +38,8 @@ final class DecidedMove {
 
   /**
    * The delay before the digests of the source's records and of the target's copy are compared
-   * again after a mismatch. A later leader of the source group may hold the matching records.
+   * again after a mismatch. If only the replica that leads the source group has wrong records, the
+   * digests match once another replica leads.
    */
   private static final long REVERIFY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 

@@ -24,7 +24,7 @@ final class MovePreparation {
 
   /**
    * The delay before each move under client load. Even the smallest move makes every process read a
-   * new slot table.
+   * new slot table, so moves in quick succession would slow the clients down.
    */
   private static final long START_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 

@@ -70,7 +70,7 @@ final class MoveRateEstimator {
           (long) ((double) move.getBytes() * targetNanos / Math.max(1, now - startNanos));
     }
     if (!samples.isEmpty() && startNanos - samples.getLast().nanos() >= WINDOW_NANOS) {
-      samples.clear(); // An outage does not predict the rate of later moves.
+      samples.clear(); // After a long gap, the rate must not include the idle time.
     }
     if (samples.isEmpty()) {
       samples.add(new Sample(startNanos, 0));

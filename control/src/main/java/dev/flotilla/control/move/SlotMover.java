@@ -168,8 +168,9 @@ public final class SlotMover {
     int source = move.getSource();
     if (move.getPhase() != MovePhase.MOVE_PHASE_WAITING) {
       MoveAttempt attempt = newAttempt(move);
-      // A move that is still copying is aborted, without a grace period if a previous leader began
-      // it. Any other move is completed.
+      // A move that is still copying cannot be resumed, and is aborted. If it began after this
+      // mover did, another leader's mover may still be running it, and first gets a grace period.
+      // Any other move is completed.
       track(source, attempt, attempt.resume(move.getId() <= firstRevision));
     } else if (!misplaced.outgoingSlots(source).containsKey(move.getTarget())
         && !suspended.contains(source)) {

@@ -88,9 +88,10 @@ final class Throttle {
   }
 
   /**
-   * Returns whether the move's source or target is under client load. While its request rate is
-   * unknown, a source counts as loaded, which lasts for a few steps. A target with an unknown rate
-   * counts as idle, because it is sampled only once per move.
+   * Returns whether the move's source or target group is under client load. A group's request rate
+   * is unknown until it has reported its request count repeatedly. The source does so within a few
+   * steps, and counts as loaded until then. The target reports only once per move, so its rate may
+   * stay unknown throughout, and it then counts as idle.
    */
   boolean isUnderLoad(Move move) {
     double source = rateOf(move.getSource(), BackgroundBudget.BUSY_PER_SECOND);

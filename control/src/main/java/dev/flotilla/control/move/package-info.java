@@ -23,7 +23,8 @@
  *                    change events
  * Release   source   after COMMITTED: requests for the slots get WRONG_SHARD
  * Abort     both     after ABORTED: the source serves again, and the target rejects further pages
- * Trim      either   the side that does not own the slots deletes their records, a few per log entry
+ * Trim      either   the side that does not own the slots deletes their records, a few per log
+ * entry
  * </pre>
  *
  * Clients wait from Freeze to Activate, which takes four commits and one read. Before Trim, the
@@ -49,8 +50,9 @@
  *
  * Any failure before the decision aborts the move, as does a freeze that lasts too long. A new
  * driver aborts the moves that are copying, and repeats the steps of those that are decided. After
- * the decision, every step is retried until it succeeds. Frozen slots stay frozen while the
- * metadata group is down, so the driver reads from that group just before Freeze.
+ * the decision, every step is retried until it succeeds. Only the decision in the metadata group
+ * can end a freeze, so slots that froze while that group is down would stay unavailable. The driver
+ * therefore checks with a read, just before Freeze, that the metadata group is up.
  *
  * <p>If the slots change faster than they are copied, the next attempt includes half as many, is
  * not throttled and may freeze for longer. A move of a single slot freezes regardless of the
@@ -60,8 +62,8 @@
  *
  * While a group is serving clients, its moves start after a delay, include fewer slots, send
  * smaller pages and pause after each step, for longer the more the step has cost ({@code
- * Throttle}). Moves copy in parallel but freeze one at a time, because listing keys needs a moment
- * in which no group is frozen.
+ * Throttle}). Moves copy in parallel but freeze one at a time: a listing of all keys cannot
+ * complete while any slot is frozen, so overlapping freezes could starve it.
  *
  * <p>No class in this package owns a thread or a clock. All calls and callbacks must be serialized.
  */

@@ -418,8 +418,8 @@ final class GroupChanges {
 
   /**
    * Returns whether the id is taken. The nodes' replicas are checked too, because nodes may have
-   * bootstrapped a group that was added only to their configuration file. Such a replica claims
-   * slots that other groups own, and must not be adopted.
+   * bootstrapped a group that was added only to their configuration file. A new group with the same
+   * id would reuse those replicas, which believe that they own slots that belong to other groups.
    */
   private boolean isUsed(int id) {
     return state.groupSpecs().containsKey(id)

@@ -28,8 +28,9 @@ final class MoveEstimate {
     if (rate.getSlots() > 0 && nowMillis - rate.getMeasuredAtMillis() < STALE_MILLIS) {
       return Math.ceilDiv(rate.getMillis() * slotsLeft, rate.getSlots() * 1_000);
     }
-    // The mean rate counts outages as working time, so it is used only while the node that runs the
-    // migrations may have a release before 0.4, which records no recent rate.
+    // The mean rate is less accurate, because it counts outages as working time. It is a fallback
+    // for releases before 0.4, which record no recent rate, and which may still run the migrations
+    // below this level.
     return level < Levels.V0_4 ? atMeanRate(change, slotsLeft, nowMillis) : 0;
   }
 

@@ -57,10 +57,9 @@ final class QuotaChanges {
               + " processes are upgraded, run flotilla upgrade finalize.");
     }
     // The "retired" counters are the evictions and rejections in groups that have since been
-    // removed, and survive the replacement of a quota. From release 0.6 on, usage is measured in
-    // "exact sizes", which unlike the earlier measure include all Redis stream entries. An upgrade
-    // raises an older quota's limit by the bytes that this adds to its usage; replacing the quota
-    // drops that increase.
+    // removed, and are carried over. With "exact sizes", which release 0.6 introduced, usage
+    // includes all Redis stream entries. If the upgrade to 0.6 raised the old quota's limit to make
+    // up for those entries, that increase is not carried over.
     Quota old = quotas.getOrDefault(quota.getPrefix(), Quota.getDefaultInstance());
     Quota stored =
         quota.toBuilder()

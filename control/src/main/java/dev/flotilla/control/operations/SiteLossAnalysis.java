@@ -125,8 +125,8 @@ final class SiteLossAnalysis {
     List<String> stopped = new ArrayList<>();
     List<String> majorities = new ArrayList<>();
     for (Voters voters : groups) {
-      // A voter may be reachable from here, yet partitioned from a leader that would survive the
-      // site's loss.
+      // A voter that campaigns although the group has a leader is cut off from that leader. If the
+      // leader survives the site's loss, such a voter does not help it to reach a majority.
       boolean leaderSurvives = voters.leader != 0 && !nodes.contains(voters.leader);
       long survivors =
           voters.all.stream()

@@ -56,8 +56,8 @@ final class DataSizeBalance {
       return unbalanced;
     }
     if (ringGroups.stream().anyMatch(group -> group.leaderStatus == null)) {
-      // Some sizes are unknown. Keep the previous result, because an imbalance must persist without
-      // interruption before it is corrected.
+      // Some sizes are unknown, so repeat the previous result. An imbalance is corrected only after
+      // it has lasted for some time, and omitting a group here would restart that wait.
       ringGroups.stream()
           .filter(group -> group.spec.getUnevenSinceMillis() != 0)
           .forEach(group -> unbalanced.add(group.id));
@@ -159,7 +159,8 @@ final class DataSizeBalance {
       return Optional.empty();
     }
     // A new cluster writes its feature level (cluster-wide version) and its slot table at the same
-    // revision.
+    // revision. No slot has moved since, so different revisions mean that an upgrade has raised the
+    // level.
     boolean upgraded =
         state.revisionOf(StateKeys.FEATURE_LEVEL) != state.revisionOf(StateKeys.SLOTS);
     if (upgraded && !settings.balanceBytes().equals("true")) {

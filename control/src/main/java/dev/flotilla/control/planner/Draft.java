@@ -185,8 +185,9 @@ final class Draft {
       Optional<String> blockReason) {
     PlanStep step = PlanStep.of(rule, group.id, from.id, to.id, reason, blockReason);
     steps.add(step);
-    // Do not count a move that the group's membership may block indefinitely. checkGroupStable
-    // returns such an obstacle, if there is one.
+    // Leader balancing waits for the queued moves, so do not count a move that may be blocked
+    // indefinitely, for example by a missing voter. checkGroupStable returns such an obstacle, if
+    // there is one.
     if (step.isWaiting() && rule.movesReplica() && SafetyLimits.checkGroupStable(group).isEmpty()) {
       queuedMoves++;
     }

@@ -70,9 +70,9 @@ final class LeaderRules {
             .filter(node -> SafetyLimits.canLead(group, node))
             .min(bestLeaderFirst(group));
     if (target.isPresent()) {
-      // Automatic steps normally wait while many nodes are unreachable, but a transfer to a more
-      // preferred site (lower rank) does not. moveToPreferredSite makes the same exception, but
-      // skips a group for which any transfer is planned here, even a waiting one.
+      // checkAutomaticStepsAllowed also blocks while many nodes are unreachable. That must not
+      // delay a transfer to a more preferred site (lower rank): moveToPreferredSite would start it
+      // regardless, but skips the group once a transfer is planned here.
       Optional<String> blockReason =
           target.get().siteRank < from.siteRank
               ? limits.checkPlacementEnabled()
@@ -180,7 +180,7 @@ final class LeaderRules {
   /**
    * Moves the leaderships of groups with the same voters to one node, so that their log entries
    * share messages and fsyncs. The node that leads most of them gets the rest. Each transfer
-   * confirms that choice, so the plan converges.
+   * increases that node's lead, so later plans choose the same node.
    */
   private void colocate(List<DraftGroup> groups, Optional<String> globalBlockReason) {
     groups.forEach(group -> colocatedGroups.add(group.id));
@@ -206,8 +206,8 @@ final class LeaderRules {
         Hop hop = new Hop(group, from, to);
         Optional<String> delay = checkHop(hop);
         if (isPossible(hop) && delay.isPresent()) {
-          // Do not count the transfer as done, because the transfers of all other groups would then
-          // wait for it.
+          // With add, this waiting transfer would block the balancing of all other groups; see
+          // checkNoWaitingTransfers.
           draft.addBlocked(PlacementRule.LEADERS, group, from, reason, delay.get());
         } else if (isPossible(hop)) {
           colocationTransfers++;

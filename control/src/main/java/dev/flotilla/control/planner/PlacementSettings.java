@@ -206,9 +206,9 @@ public final class PlacementSettings {
 
   /**
    * Returns the failure detector's settings with the delays after which a node counts as degraded
-   * (persistently slow), recovered or dead. With multiple data centres, the cluster remembers for
-   * {@link #minUptime} that an unreachable node has come back, in order to delay giving it
-   * leaderships.
+   * (persistently slow), recovered or dead. The rejoin retention is how long a node that was
+   * unreachable is remembered as having just returned, which delays giving it leaderships. It
+   * applies only with multiple data centres.
    */
   public HealthSettings applyTo(HealthSettings health) {
     return health

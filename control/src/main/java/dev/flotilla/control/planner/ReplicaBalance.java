@@ -128,8 +128,8 @@ final class ReplicaBalance {
 
   /**
    * Plans the move, which waits for urgent moves: those off nodes that are dead or being removed.
-   * It also waits if it improves the balance only after earlier planned moves that have not
-   * started.
+   * The draft's replica counts include planned moves that have not started, so the move also waits
+   * if it would not improve the balance without them.
    */
   private void move(DraftGroup group, DraftNode from, DraftNode to) {
     Optional<String> blockReason =

@@ -31,8 +31,9 @@ final class SafetyLimits {
   private static final long SLOW_FSYNC_MICROS = 100_000;
 
   /**
-   * The pause between two leadership transfers of a group. A stopping node hands over its
-   * leaderships, and must have exited before they could be moved back to it.
+   * The pause between two leadership transfers of a group. A node that is shutting down hands over
+   * its leaderships, but still looks healthy. The pause lets it exit before a step returns them to
+   * it.
    */
   private static final long TRANSFER_PAUSE_MILLIS = 10_000;
 
@@ -408,9 +409,9 @@ final class SafetyLimits {
   }
 
   /**
-   * Enforces the short pause that replaces the cooldown for transfers to a preferred site. A node
-   * that is shutting down must not get its leaderships back, and failing transfers must leave the
-   * group time to serve requests.
+   * Enforces the short pause that replaces the cooldown for transfers to a preferred site. A group
+   * accepts no writes during a transfer, so retrying a failing one without a pause would keep the
+   * group unavailable. See also {@link #TRANSFER_PAUSE_MILLIS}.
    */
   Optional<String> checkPauseAfterTransfer(DraftGroup group, DraftNode to) {
     ReplicaStatus target = group.replicas.get(to.id);
@@ -440,8 +441,9 @@ final class SafetyLimits {
   }
 
   /**
-   * Blocks a transfer to a node that recently lost the leadership involuntarily. A link that fails
-   * for a second at a time causes elections without the node being marked as unreachable.
+   * Blocks a transfer to a node that recently lost the leadership involuntarily. The cause may be a
+   * link that keeps failing for a second, which is enough for an election, but too short for {@link
+   * #checkNodeStable} to notice.
    */
   private Optional<String> checkNotRecentlyDeposed(DraftGroup group, DraftNode node) {
     ReplicaStatus replica = group.replicas.get(node.id);
@@ -487,8 +489,8 @@ final class SafetyLimits {
   }
 
   /**
-   * Returns the absolute distance from a timestamp to now, so that a timestamp from a clock that
-   * was far ahead does not block a group until then.
+   * Returns the absolute distance from a timestamp to now. A timestamp from a clock that was far
+   * ahead thus counts as old; otherwise a cooldown would last until that future time.
    */
   long millisSince(long wallMillis) {
     return Math.abs(nowMillis - wallMillis);

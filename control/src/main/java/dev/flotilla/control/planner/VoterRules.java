@@ -36,7 +36,7 @@ final class VoterRules {
       return List.of();
     }
     // Skip the destination of a running move. If that node fails, the move times out and removes
-    // it.
+    // the node from the group, so no further step is needed.
     return Stream.concat(group.voters.stream(), group.learners.stream())
         .filter(filter)
         .filter(node -> node.id != group.spec.getReplicaMove().getTo())
@@ -121,9 +121,10 @@ final class VoterRules {
   }
 
   /**
-   * Blocks the replacement of a dead learner if the group has an odd number of voters, because a
-   * replacement always becomes a voter. Replacing is right for a former voter that became a learner
-   * by losing its disk, and whose node then died.
+   * Blocks the replacement of a dead learner if the group has an odd number of voters. A
+   * replacement always becomes a voter, and would make that number even. With an even number, the
+   * learner may be a voter that was demoted after losing its disk, and replacing it restores the
+   * group's size.
    */
   private static Optional<String> checkNotSurplusLearner(DraftGroup group, DraftNode node) {
     return group.learners.contains(node) && group.voters.size() % 2 == 1

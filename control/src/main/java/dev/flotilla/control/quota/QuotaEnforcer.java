@@ -264,8 +264,8 @@ public final class QuotaEnforcer {
    *
    * @param capacity the part of the limit that is available to evictable keys
    * @param allowance the bytes that a recount added to the limit. They belong to a few large Redis
-   *     streams, so with an allowance, groups evict in proportion to their key counts instead of
-   *     their bytes
+   *     streams, whose groups would do most of the evicting if it were divided by bytes. With an
+   *     allowance, it is therefore divided by key counts
    * @param sum the total size of the evictable keys
    */
   private void assignEvictionGoals(
@@ -293,8 +293,9 @@ public final class QuotaEnforcer {
                         || QuotaRules.evictableMeasure(use.getRule()) != measure))) {
       return;
     }
-    // Only the largest group may evict a key that takes it far below its goal (roundsUp). Otherwise
-    // a few large keys spread over many groups would all be evicted.
+    // roundsUp lets a group evict a key that is much larger than the bytes it still has to free.
+    // Only the largest group may do so. Otherwise, if each group held one large key, a small excess
+    // would evict all of these keys.
     int largest =
         reports.entrySet().stream()
             .max(Comparator.comparingLong(each -> each.getValue().evictableBytes(prefix)))
@@ -358,7 +359,8 @@ public final class QuotaEnforcer {
             group,
             EvictionGoal.newBuilder()
                 .setPrefix(prefix)
-                // The epoch (slot table version) lets a slot migration invalidate the goal.
+                // A slot migration changes the group's usage, so the group ignores the goal once
+                // its epoch (slot table version) differs from this one.
                 .setEpoch(report.epoch())
                 .setMeasure(measure)
                 .setBytes((long) target.applyAsDouble(report))

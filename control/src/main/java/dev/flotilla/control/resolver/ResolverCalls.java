@@ -37,8 +37,9 @@ final class ResolverCalls {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
   /**
-   * How long a group's failure is remembered. The resolver retries sooner than this, so if it has
-   * not called the group again by then, it has no work left there.
+   * How long a group's failure is remembered. The resolver retries a failed call sooner than this.
+   * An older failure thus means that the resolver no longer needs the group, and is not worth
+   * reporting.
    */
   private static final long FAILURE_RETENTION_NANOS = TimeUnit.SECONDS.toNanos(2);
 

@@ -49,8 +49,8 @@ public record RestartRule(ClusterView view) {
     if (group.leader() == null) {
       return Optional.of(group.name() + " has no leader");
     }
-    // A membership change that is waiting for a stopped node must not prevent that node from
-    // starting.
+    // A node that is already down may restart during a membership change. The change may be waiting
+    // for that node, and each would otherwise wait for the other.
     if (isReachable(node) && (spec.hasReplicaMove() || isMembershipChanging(group))) {
       return Optional.of("the members of " + group.name() + " are changing");
     }
@@ -111,8 +111,8 @@ public record RestartRule(ClusterView view) {
    * can.
    */
   private static String voterProblem(Member member, Group group) {
-    // Each voter must respond directly, because the leader's recent contact may have been with a
-    // process that has since exited.
+    // Require the voter's own response to the status poll. The leader may report recent contact
+    // with a voter whose process has since exited.
     if (!member.node().answers()) {
       return "does not answer";
     }

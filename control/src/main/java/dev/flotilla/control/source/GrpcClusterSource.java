@@ -45,8 +45,9 @@ public final class GrpcClusterSource implements ClusterSource {
   private static final Duration CHECKPOINT_TIMEOUT = Duration.ofMinutes(1);
 
   /**
-   * The number of attempts that try only the preferred replica. Several are needed because a
-   * follower learns of a commit only with the next heartbeat.
+   * The number of attempts to open a checkpoint that try only the preferred replica. The checkpoint
+   * must include the group's commit index as of the first attempt. A follower may learn of that
+   * commit only with the next heartbeat, so it gets several attempts.
    */
   private static final int PREFERRED_REPLICA_ATTEMPTS = 6;
 
@@ -153,8 +154,8 @@ public final class GrpcClusterSource implements ClusterSource {
         retryTimeout,
         attempt -> {
           List<LocatedReplica> replicas = replicasOf(nodes.pollTopology(attempt), group);
-          // The first poll fixes the required index, because under load a follower never has the
-          // very latest commit.
+          // Keep the commit index of the first poll as the required index. If each retry required
+          // the latest commit, a follower under load would never reach it.
           minIndex.compareAndSet(
               0, replicas.stream().mapToLong(r -> r.replica().getCommitIndex()).max().orElse(0));
           List<LocatedReplica> choices =
@@ -229,8 +230,8 @@ public final class GrpcClusterSource implements ClusterSource {
         if (!page.getFromLeader()) {
           nodes.invalidateTopology();
         }
-        // Once a replica has reported compaction, an empty page indicates a lagging replica and not
-        // the end of the log.
+        // If another replica has compacted the requested entry, the entry exists. An empty page
+        // then means that this replica lags, and not that the log ends here.
         if (compacted == null || page.getEntriesCount() > 0) {
           return page;
         }

@@ -124,7 +124,7 @@ public record UpgradeReport(ClusterView view) {
    */
   public List<ClusterView.Node> blockingNodes() {
     // From the feature level of release 0.2 on, a node without replicas may receive some at any
-    // time.
+    // time, so it too must support the new formats if it is running.
     return view.nodes().stream()
         .filter(node -> isMember(node) || (node.answers() && level() >= Levels.V0_2))
         .filter(node -> !isUpToDate(node))

@@ -49,8 +49,8 @@ public final class CountQueries {
           .build();
     }
     return result
-        // The frozen flag warns the querying balancer that a move is handing slots over, so that
-        // neither its source nor its destination counts them.
+        // While a move hands slots over, neither of its two groups counts them. The frozen flag
+        // tells the querying balancer that the sum of the groups' counts would miss those keys.
         .setFrozen(state.slotMigrations().hasSlotsInHandover())
         .setCount(count(query, nowMillis))
         .build();
@@ -120,10 +120,13 @@ public final class CountQueries {
   }
 
   /**
-   * Returns when the oldest lock that may affect the database's count was taken. A write lock may
-   * belong to an acknowledged transaction, so the querying balancer must wait for the locks that
-   * were taken before its query. A locked key that is past its expiry time is neither present nor
-   * absent until it is unlocked, so its lock is reported with time 0, which precedes every query.
+   * Returns when the oldest lock that may affect the database's count was taken. A transaction may
+   * be acknowledged before its writes are applied and its locks released, so the count could miss
+   * an acknowledged write. The querying balancer therefore repeats its query until the locks that
+   * predate its first query are gone.
+   *
+   * <p>A locked key that is past its expiry time is neither present nor absent until it is
+   * unlocked. Its lock is reported with time 0, so that the balancer always waits for it.
    */
   private OptionalLong oldestLockMillis(int database, long nowMillis) {
     ByteString prefix = Databases.prefix(database);

@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A replica's key counters for Redis's 16 numbered databases. The counters are updated on every
  * write and stored in the state machine's header (the metadata record that every commit rewrites).
- * If they are missing, an incremental scan rebuilds them. Keys of slots in a move (slot migration)
- * are also counted separately, so that queries can subtract them.
+ * If they are missing, an incremental scan rebuilds them. During a move (slot migration), two
+ * groups store the same keys. Those keys are also counted separately, so that the group that does
+ * not serve them can subtract them.
  */
 public final class DatabaseCounters implements KeyListener {
   private static final int VERSION = 1;

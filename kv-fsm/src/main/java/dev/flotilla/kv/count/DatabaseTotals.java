@@ -62,8 +62,8 @@ final class DatabaseTotals {
   }
 
   /**
-   * Writes the totals as fixed-width numbers. Unlike varints, these accept negative values, so even
-   * a wrong count cannot crash a replica.
+   * Writes the totals as fixed-width numbers. The writer throws on a negative varint, so with
+   * varints, a counting bug that made a total negative would crash the replica.
    */
   void writeTo(RecordWriter writer) {
     for (int database = 0; database < Databases.COUNT; database++) {

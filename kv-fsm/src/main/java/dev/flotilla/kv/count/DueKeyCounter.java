@@ -38,9 +38,9 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
 
   @Override
   public void beforeChange(byte[] indexKey, boolean present) {
-    // A key does not expire while a transaction has locked it: its index entry is removed if it
-    // becomes due, and added back on unlocking. An entry may thus be added or removed twice, so
-    // count only actual changes.
+    // Count only actual changes, because the index may add an entry that it already has, or remove
+    // one that it lacks. This happens with keys that a transaction has locked: the entry is removed
+    // only if the key becomes due while locked, and is added back on unlocking.
     if (isCounted(indexKey) && (state.get(indexKey) != null) != present) {
       count(present ? 1 : -1, indexKey);
     }
@@ -62,8 +62,8 @@ public final class DueKeyCounter implements ExpiryIndex.Listener {
   boolean advance(ExpiryIndex expiry, long nowMillis) {
     byte[] target = indexKeyAt(nowMillis + 1);
     if (isCounted(target)) {
-      // The scan has already passed this query's time, because delayed queries may arrive out of
-      // timestamp order.
+      // A query with a later time has run first. Subtract the entries that are not yet due at this
+      // query's time, or start over if they are too many for one step.
       if (Arrays.equals(scan(-1, target, end), end)) {
         end = target;
       } else {

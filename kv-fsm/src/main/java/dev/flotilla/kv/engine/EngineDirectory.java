@@ -77,8 +77,8 @@ final class EngineDirectory {
       return null;
     }
     LOG.warn("event=active-file-lost store={} using={}", root, only.getFileName());
-    // ACTIVE.next is not used here, because a crash before the rename would look like an
-    // interrupted first start.
+    // The temporary file must not be ACTIVE.next. After a crash before the rename, that file would
+    // look like an interrupted first start, and db-1 would be discarded.
     activate(only, RESTORED_ACTIVE);
     return only;
   }
@@ -128,7 +128,8 @@ final class EngineDirectory {
    * @param keep the generation to keep, or null if none was ever activated
    */
   void clean(@Nullable Path keep) throws IOException {
-    // Without ACTIVE.next, a half-deleted first generation would count as data after a crash.
+    // After an interrupted first start, keep ACTIVE.next. Otherwise a crash during this cleanup
+    // could leave only a half-deleted db-1, which recoverActive() would activate.
     Path marker = root.resolve(keep == null ? NEXT_ACTIVE : ACTIVE);
     for (Path path : list(root)) {
       if (!path.equals(keep) && !path.equals(marker)) {

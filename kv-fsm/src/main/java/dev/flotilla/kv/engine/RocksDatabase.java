@@ -44,9 +44,9 @@ final class RocksDatabase implements AutoCloseable {
   /**
    * The number of level-0 files that triggers a compaction, by stagger index (a number that differs
    * between a group's replicas). The replicas flush at the same log positions, so with a single
-   * trigger they would all compact simultaneously. The values are pairwise coprime. They are about
-   * three times the default, because a compaction rewrites the next level however little data it
-   * adds.
+   * trigger they would all compact simultaneously. The values are pairwise coprime, so that the
+   * compactions rarely coincide. They are about three times the default to make compactions less
+   * frequent, because each rewrites the next level however little data it adds.
    */
   private static final List<Integer> LEVEL_0_COMPACTION_TRIGGERS = List.of(13, 11, 16, 9, 17);
 
@@ -95,8 +95,9 @@ final class RocksDatabase implements AutoCloseable {
       db = register(RocksDB.open(options, directory.toString()));
       readOptions = register(new ReadOptions());
       multiGetOptions = register(new ReadOptions()).setValueSizeSoftLimit(MULTI_GET_BYTES);
-      // Writes must not block inside RocksDB: after a flush failed because the disk is full, a
-      // blocked write would wait forever and prevent the next flush.
+      // With setNoSlowdown, a write that would stall fails instead, and is retried outside RocksDB.
+      // After a flush failed because the disk is full, a write that blocked inside RocksDB would
+      // wait forever and prevent the next flush.
       writeOptions = register(new WriteOptions()).setDisableWAL(true).setNoSlowdown(true);
       flushOptions = register(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
       reclaimer = register(new RocksDbReclaimer(db, directory));
@@ -193,8 +194,9 @@ final class RocksDatabase implements AutoCloseable {
         .setMaxFileOpeningThreads(2)
         // Syncs in small steps: syncing a whole file at once would delay the Raft log's fsync.
         .setBytesPerSync(BYTES_PER_SYNC)
-        // The slowdown trigger equals the stop trigger, because setNoSlowdown would reject delayed
-        // writes.
+        // The slowdown trigger equals the stop trigger. With setNoSlowdown, RocksDB rejects the
+        // writes that it would otherwise only slow down, so a lower slowdown trigger would just
+        // stop writes earlier.
         .setLevel0SlowdownWritesTrigger(LEVEL_0_STOP)
         .setLevel0StopWritesTrigger(LEVEL_0_STOP)
         .setSoftPendingCompactionBytesLimit(MAX_PENDING_COMPACTION_BYTES)

@@ -39,8 +39,8 @@ public final class RocksDbEngine implements KvEngine {
   private static final Pattern TABLE_FILE = Pattern.compile("[0-9]+\\.(sst|blob)");
 
   /**
-   * The other files of a database. The Raft snapshot store's MANIFEST file has no number, and
-   * deliberately does not match.
+   * The other files of a database. A Raft snapshot's directory also has a file named just MANIFEST,
+   * which is not RocksDB's and must not match.
    */
   private static final Pattern OTHER_FILE =
       Pattern.compile("CURRENT|IDENTITY|MANIFEST-[0-9]+|OPTIONS-[0-9]+|[0-9]+\\.log");

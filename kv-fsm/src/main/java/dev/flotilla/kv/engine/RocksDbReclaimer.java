@@ -151,7 +151,8 @@ final class RocksDbReclaimer implements AutoCloseable {
     long replacing = replacingBytes.get();
     List<LiveFileMetaData> tables = db.getLiveFilesMetaData();
     diskBytes = size(tables);
-    // The estimate uses a fraction rather than a byte count, because the files may be compressed.
+    // The written bytes are counted before compression, and diskBytes after it. So estimate the
+    // garbage by applying the overwriting fraction of the writes to diskBytes.
     double share = (double) replacing / Math.max(1, recent);
     long replaced = Math.min(bytesAboveLastLevel(tables), (long) (share * diskBytes));
     if (cooldownRunsLeft > 0) {

@@ -13,7 +13,9 @@ import org.rocksdb.Status;
  * every SST file again, which costs more than reading a short range. The iterator sees the database
  * as of its creation.
  *
- * <p>Because the iterator has no upper bound, it stops early rather than skip many tombstones.
+ * <p>The scans have different ends, so the iterator has no upper bound, and its search for the next
+ * key could run through many tombstones beyond a scan's end. {@link #MAX_SKIPPED} limits that
+ * search.
  */
 final class RocksDbSharedIterator implements AutoCloseable {
   /**

@@ -163,9 +163,10 @@ final class WriteBackCache {
     if (!isFrozen()) {
       return activeBytes() + bytes <= maxSegmentBytes;
     }
-    // A record may leave a gap of its own size at the buffer's end. A quarter of the buffer stays
-    // free because WriteBackEngine, which uses this cache, keeps short-lived records such as locks
-    // elsewhere, and may later put them here without calling this method.
+    // The bytes count twice, because a record that does not fit at the buffer's end leaves a gap
+    // there of up to its own size. A quarter of the buffer is reserved for short-lived records such
+    // as locks. WriteBackEngine, which uses this cache, first keeps those elsewhere, and may later
+    // put them here without checking the capacity.
     return activeBytes() + bytes <= segmentBytes
         && head - frozenFrom + 2 * bytes <= buffer.length - segmentBytes;
   }

@@ -275,9 +275,9 @@ public final class WriteBackEngine implements KvEngine {
     checkOpen();
     releaseIfWritten();
     if (backgroundWrite != null && flushCallback == null) {
-      // Defer at most one flush to the next background write. In an idle group that may take long,
-      // but only lengthens the replay of the Raft log after a restart. A caller that must truncate
-      // that log urgently uses flush().
+      // A background write is running, so leave this flush to the next one instead of waiting. In
+      // an idle group that write may come much later, which only lengthens the replay of the Raft
+      // log after a restart. A caller that must truncate that log urgently uses flush().
       flushCallback = onDurable;
       return;
     }

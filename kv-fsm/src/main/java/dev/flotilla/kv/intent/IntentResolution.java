@@ -69,10 +69,11 @@ public final class IntentResolution {
     if (header == null || isBudgetExhausted()) {
       return header == null;
     }
-    // A slot's revision is a counter that each write or change of locks in the slot raises. A
-    // header's lock number is that revision when the header was created. The request carries the
-    // number that the commit decision recorded, or 0 to roll back. A header that a delayed
-    // duplicate of a lock request has recreated has another number, and is rolled back too.
+    // The header's intents commit only if the request carries the header's lock number. That number
+    // is the slot's revision (a counter that each write or change of locks raises) when the header
+    // was created. The request carries the number that the commit decision recorded, or 0 to roll
+    // back. If a delayed duplicate of a lock request recreates a resolved header, the new header
+    // has a higher number and is rolled back, so no write is applied twice.
     header = header.withOutcome(decidedLock.getNumber() == header.lockNumber());
     for (SlotRecord intent : nextIntents(slot, header)) {
       if (isBudgetExhausted()

@@ -176,8 +176,8 @@ public final class IntentSteps {
 
   /**
    * Returns whether the lock holder is older, so that the requester must abort under wait-die. The
-   * attempts' random ids break ties. A holder whose outcome is decided waits for no locks, so any
-   * transaction may wait for it.
+   * attempts' random ids break ties. A holder whose outcome is decided never counts as older: it
+   * needs no more locks, so waiting for it cannot deadlock.
    */
   private boolean isOlder(KeyLock holder, LargeStep step) {
     IntentHeader header =
@@ -249,8 +249,9 @@ public final class IntentSteps {
     subTxn
         .locks()
         .forEach((slot, writes) -> {
-          // The write needs a new revision. The header's lock number may be too low, because a key
-          // that was locked later may have a higher revision.
+          // A write's revision must exceed the key's current one. The header's lock number may not,
+          // because another writer may have changed the key after the header was created and before
+          // the key was locked.
           group.raiseRevision(slot);
           // A bit mask of the numbered Redis databases that the writes affect.
           int databases = 0;

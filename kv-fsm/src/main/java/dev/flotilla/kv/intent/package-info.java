@@ -50,10 +50,12 @@
  *   <li>The client's session deduplicates a repeated Commit, even after Forget. The coordinator
  *       never rolls back while a Commit is in doubt, and the resolver rolls back only the slots
  *       that it listed before its Abort.
- *   <li>Each attempt has a ballot, a number that is lower for older transactions. An ordinary
- *       attempt commits only above its primary slot's fence (the highest aborted ballot). A large
- *       attempt ignores the fence, because younger transactions raise it. A large attempt has the
- *       lowest ballot, so an ordinary transaction that conflicts with it releases its own locks.
+ *   <li>Each attempt has a ballot, a number that is lower for older transactions. In a conflict,
+ *       the younger transaction releases its locks. A large attempt has the lowest ballot, so
+ *       ordinary transactions always yield to it. An ordinary attempt commits only if its ballot is
+ *       above its primary slot's fence (the highest aborted ballot). A large attempt ignores the
+ *       fence, because the abort of any younger transaction there would otherwise prevent its
+ *       commit.
  *   <li>Headers, intents and staged pages are records of their slot, and migrate with it. A restore
  *       resolves them by the decisions in the backup, and also removes every primary lock.
  * </ul>

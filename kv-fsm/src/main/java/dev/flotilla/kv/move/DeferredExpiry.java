@@ -11,9 +11,10 @@ import java.util.List;
 
 /**
  * Stores the entries of the expiry index (the records sorted by expiry time) that became due while
- * their slot was in a move (slot migration). A move copies records to another group and compares
- * digests, which expiring them would invalidate. Leaving the entries in the index would block the
- * entries behind them, so they are set aside, and reinserted after the move.
+ * their slot was in a move (slot migration). A move copies records to another group and checks that
+ * both copies are equal, so neither group may expire them meanwhile. The index is processed in
+ * order, and these entries would block all later ones. They are therefore set aside, and reinserted
+ * after the move.
  *
  * <p>A deferred entry is never updated. It is dropped instead of reinserted if its record's expiry
  * has changed.

@@ -17,8 +17,8 @@ import java.util.Map;
 /**
  * Produces the pages of records that a move (slot migration) copies to the target group while
  * writes continue. The exporter scans the slots once, and resends every record that changes behind
- * its cursor. Revisions cannot identify these changes, because client sessions have no revision and
- * expiry does not assign one.
+ * its cursor. The changed keys are tracked in memory. A second scan for newer revisions would miss
+ * some changes, because client sessions have no revision and an expiry assigns none.
  *
  * <p>The exporter exists only in the memory of the replica that serves the export, and affects no
  * command's result.

@@ -113,9 +113,9 @@ public final class MoveExecutor {
     if (!state.ownsAll(slots)) {
       return refused("it does not own the slots");
     }
-    // Changes to client sessions, which deduplicate retries, are buffered until the end of the
-    // apply batch. Write them first, or they could reappear after a Trim in this batch has deleted
-    // the slots' records.
+    // Client sessions, which deduplicate retries, are records of their slots, but their changes are
+    // buffered until the end of the apply batch. Write the changes now. Otherwise a Trim later in
+    // this batch could delete the sessions, and the buffer would then recreate them.
     sessions.flush();
     setOutgoing(MoveState.of(id, Phase.FROZEN, slots, state.entryIndex()));
     return ok();
@@ -192,7 +192,8 @@ public final class MoveExecutor {
           .setMessage("it lacks page " + (incoming.pages() + 1));
     }
     if (page.hasSeal() && state.clockMillis() < page.getSeal().getClockMillis()) {
-      // With an earlier clock, a key that was read as expired at the source would reappear.
+      // A client may have seen a key as expired at the source. If this group took over with an
+      // earlier clock, that key would reappear.
       return MoveAnswers.of(MoveStatus.MOVE_STATUS_EARLY).setMessage("its clock is behind");
     }
     List<SlotRecord> records = SlotRecord.decode(page.getRecords());

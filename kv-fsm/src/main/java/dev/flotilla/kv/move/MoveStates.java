@@ -39,9 +39,10 @@ public record MoveStates(MoveState outgoing, MoveState incoming) {
   /**
    * Returns whether any slot is being handed over, so that scans and counts may miss its keys.
    *
-   * <p>An incoming move that is fully copied but not yet committed here counts too. A client cannot
-   * detect that state from the version of the group's slot assignment, because an outgoing move
-   * raises that version as well.
+   * <p>An incoming move that is fully copied but not yet committed here counts too. The client's
+   * slot table may already assign those slots to this group. The client would normally notice that
+   * the group reports an older version of the table, but a later outgoing move may have raised the
+   * group's version to match.
    */
   public boolean hasSlotsInHandover() {
     return outgoing.awaitsCommitOrAbort() || incoming.awaitsCommitOrAbort();

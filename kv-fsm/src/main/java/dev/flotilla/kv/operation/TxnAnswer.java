@@ -7,8 +7,8 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 
 /**
  * Encodes a transaction's response for the client's session, which stores it to deduplicate
- * retries. Protobuf encoding is unsuitable, because replicas of different releases may serialize
- * the same message differently.
+ * retries. Sessions are replicated state, whose bytes must be equal on all replicas. That rules out
+ * protobuf, because different releases may serialize the same message differently.
  *
  * <pre>
  * response 0xFE result { result }*

@@ -205,7 +205,8 @@ public final class QuotaLedger implements KeyListener {
         quota.saveScanPosition(state, counter);
       }
     }
-    // A restarted replica must initialize the counters in the same order as the other replicas.
+    // The counters' scans run in list order, which must be the same on all replicas. Sort the list,
+    // because a restarted replica does not know in which order the counters were added.
     quota.counters.sort(Comparator.comparing(counter -> counter.measure));
   }
 
@@ -373,8 +374,8 @@ public final class QuotaLedger implements KeyListener {
   }
 
   /**
-   * Returns the bytes that a write adds, excluding the pages of a collection. Replicas reject
-   * writes based on this result, so the formula must not change.
+   * Returns the bytes that a write adds, excluding the pages of a collection. The formula must not
+   * change: replicas of different releases would then reject different writes, and diverge.
    */
   public static long addedBytes(byte[] key, @Nullable DataRecord before, DataRecord after) {
     return (long) after.valueBytes()

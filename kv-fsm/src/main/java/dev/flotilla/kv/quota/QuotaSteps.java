@@ -151,8 +151,8 @@ public final class QuotaSteps {
         quota.indexEnd(),
         (key, _) -> names.add(KeyCodec.userKeyOfIndexKey(key)) && names.size() <= MAX_SCAN_KEYS);
     int next = 0;
-    // Every value counts against the byte limit, whether or not this replica had to load it,
-    // because all replicas must stop at the same key.
+    // Count each value's full size, even if this replica read only the record's metadata, because
+    // all replicas must stop at the same key.
     for (long bytes = 0;
         next < Math.min(names.size(), MAX_SCAN_KEYS) && bytes < MAX_SCAN_BYTES;
         next++) {

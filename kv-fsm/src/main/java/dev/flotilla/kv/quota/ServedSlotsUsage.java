@@ -6,9 +6,9 @@ import java.util.Objects;
 
 /**
  * The bytes and keys that a group stores under each quota's key prefix, excluding frozen slots. The
- * group still owns those slots, but has stopped serving them for a slot migration. The migration's
- * target may already count them, so the source must neither report them nor evict other keys
- * because of them.
+ * group still owns those slots, but has stopped serving them for a slot migration. The receiving
+ * group may already count them. If this group did too, they would count twice towards the quota,
+ * and could cause needless evictions.
  *
  * <p>The ledger holds the counts per slot and quota. The measure selects what is counted, such as
  * all keys or only those with a TTL.

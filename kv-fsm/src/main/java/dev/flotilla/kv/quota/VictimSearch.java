@@ -20,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * A single search for keys to evict from a storage quota, using approximate LRU. A fixed-size table
  * holds the last access times of recently used keys, and a sample of it gives the age above which a
  * key is among the oldest eighth. The search then advances a circular cursor through the quota's
- * key names, as in the CLOCK algorithm, and reads only the records of keys of that age. Comparing
- * adjacent keys instead would evict hot keys wherever they share a prefix.
+ * key names, as in the CLOCK algorithm, and reads only the records of keys of that age. Simply
+ * evicting the oldest of the next few names would not work, because keys with a common prefix are
+ * adjacent and may all be hot.
  *
  * <p>If only keys with a TTL may be evicted, the table contains only such keys. A key that is
  * missing from the table may then be persistent, which only its record reveals.
@@ -131,7 +132,9 @@ final class VictimSearch {
       sawAll |= hasPersistentKeys && quota.keysWithoutVictim >= quota.enforcedCounter().keys;
       // Report whether another search may find victims.
       result.setMore(oldShare < 1 || !sawAll);
-      // A run of persistent keys does not justify accepting more recently used victims.
+      // A failed search makes the next one accept more recently used keys. If there are persistent
+      // keys, this search may have met only those, so count a failure only once all keys have been
+      // examined.
       if (sawAll || !hasPersistentKeys) {
         quota.failedSearches += oldShare < 1 ? 1 : 0;
         quota.keysWithoutVictim = 0;

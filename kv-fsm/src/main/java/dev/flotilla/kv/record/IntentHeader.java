@@ -87,8 +87,9 @@ public record IntentHeader(
   }
 
   /**
-   * Returns a copy with the given outcome. An existing outcome is kept, because a delayed request
-   * to commit or roll back the intents may carry a different one.
+   * Returns a copy with the given outcome, unless the header already has one. The intents are
+   * committed or rolled back over several requests, and a delayed request with the opposite outcome
+   * must not treat the remaining intents differently.
    */
   public IntentHeader withOutcome(boolean commits) {
     Outcome first = !isUndecided() ? outcome : commits ? Outcome.COMMITTED : Outcome.ABORTED;

@@ -68,8 +68,8 @@ public final class KeyCodec {
 
   /**
    * Key prefix of summaries, which copy the metadata of large records so that it can be read
-   * without their values. Summaries are stored in the group's metadata area, which earlier releases
-   * skip when they check their stored records for consistency.
+   * without their values. Earlier releases do not know summaries, so these are stored in the
+   * group's metadata area, which the consistency check of those releases skips.
    */
   private static final byte[] SUMMARIES = RecordKeys.group(0x04);
 
@@ -169,7 +169,8 @@ public final class KeyCodec {
 
   /**
    * Returns an intent's entry in the index of pending keys. The entry ends with 0x00 0x00 and the
-   * attempt, because a slot migration may import a key's new intent before it deletes the old one.
+   * attempt, so that two intents on one key have separate entries. A slot migration may import a
+   * key's new intent before it deletes the old one, which would otherwise delete the shared entry.
    */
   static byte[] pendingKey(byte[] intentKey) {
     byte[] start = pendingKey(keyOfIntent(intentKey));

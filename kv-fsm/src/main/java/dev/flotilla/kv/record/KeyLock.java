@@ -23,9 +23,11 @@ public record KeyLock(
   }
 
   /**
-   * Returns whether a read must wait for this lock. A key past its expiry time always blocks: it
-   * cannot be reported as present, nor as absent, because the transaction may still commit with its
-   * value. Otherwise only a pending write blocks, unless the lock was taken after the read began.
+   * Returns whether a read must wait for this lock. A key past its expiry time always blocks: it is
+   * too late to report the key as present, but the transaction saw it as present and may still
+   * commit, so it cannot be reported as absent either. Otherwise only a pending write blocks,
+   * because the transaction may already have committed in another group. A lock that was taken
+   * after the read began does not block, since the read can be ordered before that transaction.
    *
    * @param firstEncountered for a retried read, the lock that first blocked it; a higher number in
    *     that slot was taken after the read began. For a first attempt, a lock with number 0

@@ -121,8 +121,9 @@ public enum RecordKind {
 
     /**
      * Reports keys as changed as soon as they are locked for a write, so that balancers stop
-     * serving them from their caches. The transaction commits in another group, and this group
-     * finds out only later. {@code locks.number()} is the revision that the writes will have.
+     * serving them from their caches. Reporting them when they are written would be too late: the
+     * commit is decided in another group, and may be acknowledged to the client before this group
+     * learns of it. {@code locks.number()} is the revision that the writes will have.
      */
     @Override
     void reportChangedKeys(

@@ -161,8 +161,8 @@ public final class RecordStore {
 
   private void reindex(RecordKind kind, byte @Nullable [] before, byte @Nullable [] after) {
     if (before == null && after != null) {
-      // Short-lived records (locks and commit decisions) are usually deleted before they reach the
-      // disk.
+      // Locks and commit decisions are short-lived. Given that hint, the storage engine keeps the
+      // entry in memory, where it is usually deleted before it reaches the disk.
       if (kind.isShortLived()) {
         state.stagedWrites().putShortLived(after, EMPTY);
       } else {

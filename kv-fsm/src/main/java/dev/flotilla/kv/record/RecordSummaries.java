@@ -28,8 +28,9 @@ import org.jspecify.annotations.Nullable;
 public final class RecordSummaries {
   /**
    * The minimum size of a summarized value. A smaller value costs little more to read than its
-   * summary. It may also be the B+tree root of a Redis hash, which must be read anyway for its
-   * {@link FieldExpiry} header (when its fields expire). Roots are always below this size.
+   * summary. This minimum also excludes the B+tree roots of Redis hashes. A summary would not help
+   * there, because a root must be read anyway for its {@link FieldExpiry} header, which says when
+   * its fields expire.
    */
   private static final int MIN_VALUE_BYTES = FieldExpiry.ROOT_LIMIT_BYTES;
 

@@ -139,7 +139,8 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     if (entries.isEmpty()) {
       return List.of();
     }
-    // The flag stays set if the batch fails, because half of its changes may be buffered.
+    // Assume failure until the batch is complete. An exception may leave half of the batch's
+    // changes in memory, and checkUsable() must then reject all later calls.
     failed = true;
     engine.prefetch(() -> likelyReads(entries));
     List<List<byte[]>> results = new ArrayList<>(entries.size());
@@ -263,9 +264,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
    * Returns the tick that the leader should propose for the earliest expiry, and when to propose
    * it.
    *
-   * @param tick builds the command from the applied index, or from 0 for a future expiry.
-   *     Consecutive ticks must differ, because the leader pauses before it proposes an identical
-   *     command again
+   * @param tick builds the command from the applied index, or from 0 for a future expiry. The
+   *     leader pauses before it proposes an identical command again. Including the index makes
+   *     consecutive ticks differ, so that a backlog of expired records is swept without pauses
    */
   protected final Optional<Wake> wakeForExpiry(LongFunction<byte[]> tick) {
     OptionalLong earliestMillis = expiry.earliestMillis();

@@ -17,8 +17,9 @@ public final class Session {
   private static final int VERSION = 2;
 
   /**
-   * The size limit of the stored responses, although the newest is always kept. This limit is
-   * reached before the window overflows only if responses contain keys and values.
+   * The limit on the total size of the stored responses, although the newest is always kept. The
+   * window limits their number, so only large responses, which contain keys and values, can reach
+   * this size.
    */
   private static final int MAX_BYTES = 1 << 20;
 

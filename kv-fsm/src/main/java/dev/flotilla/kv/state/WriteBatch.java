@@ -75,9 +75,9 @@ public final class WriteBatch implements KvEngine.KvWrites {
   }
 
   /**
-   * Creates a record, with a hint to the engine that it will probably be deleted soon. The key must
-   * be absent. If this batch has deleted the key, the engine may still have it, so the hint is
-   * omitted.
+   * Creates a record whose key is absent, with a hint that the record will probably be deleted
+   * soon. The engine may then skip both the write and the delete. The hint is omitted if this batch
+   * has deleted the key, because skipping both would leave the engine's old record in place.
    */
   public void putShortLived(byte[] key, byte[] value) {
     if (!areaOf(key).containsKey(key)) {

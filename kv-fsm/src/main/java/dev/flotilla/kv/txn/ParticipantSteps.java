@@ -134,8 +134,8 @@ public final class ParticipantSteps {
           new KeyState(records.data(recordKey), locks.number(), locks.preparedAtMillis());
       SubTransaction.store(group, records, recordKey, before, entry.write(), entry.note());
     } else if (entry.expiresAtMillis() != 0 && entry.expiresAtMillis() <= group.clockMillis()) {
-      // A key that becomes due while it is locked is dropped from the expiry index instead of being
-      // deleted, so index it again.
+      // The key's expiry time passed while it was locked. The expiry sweep cannot delete a locked
+      // key, and only drops its index entry. Index the key again, or it would never be deleted.
       records.expiry().add(entry.expiresAtMillis(), recordKey);
     }
   }

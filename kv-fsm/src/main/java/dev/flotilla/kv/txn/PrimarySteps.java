@@ -82,15 +82,16 @@ public final class PrimarySteps {
         session.storeResponse(response);
         if (commit.getKeep() == Keep.KEEP_RESULTS) {
           // Count a rejection by a storage quota in the quota's statistics. Transactions that keep
-          // no results are excluded: they are batches of Redis commands, which the balancer checks
-          // against quotas individually.
+          // no results are not counted here: they are batches of Redis commands, and the balancer
+          // counts each rejected command itself.
           group.quotas().countIfRefusal(response);
         }
       }
     }
-    // Each retry of a transaction is a new attempt with separate locks, so the stored response may
-    // come from an earlier attempt. The locks to commit are therefore taken only from this
-    // attempt's decision.
+    // The response lists the locks whose writes the coordinator must now apply. Each retry of a
+    // transaction is a new attempt with separate locks. If an earlier attempt has committed, this
+    // one gets the stored success, but has no decision and so lists no locks: applying them would
+    // repeat the writes.
     DecisionRecord decision = decision(commit.getAttempt());
     return decision == null ? response : response.toBuilder().addAllLocks(decision.locks()).build();
   }
@@ -113,10 +114,10 @@ public final class PrimarySteps {
     if (!response.hasFailedOp() && commit.getPreparedCount() > 0) {
       response = mergeResults(commit, response.getResultsList());
     }
-    // The results of each group's operations state the bytes that they add to key prefixes whose
-    // storage quota is used up. Only the total counts, because another group may free as many
-    // bytes. A transaction that also removes a key may add bytes until the usage reaches 1.5 times
-    // the quota.
+    // A growth report in a result states the bytes that the transaction adds, in one group, under a
+    // key prefix whose storage quota is full. The quota is checked here against the sum of all
+    // reports, because one group may free what another adds. A transaction that also removes a key
+    // may add bytes until the usage reaches 1.5 times the quota.
     if (TxnQuotaCheck.hasGrowthReports(response)) {
       response = TxnQuotaCheck.check(response, subTxn.removesKey());
     }
@@ -143,7 +144,9 @@ public final class PrimarySteps {
 
   /**
    * Returns a rejection if the attempt may have lost its locks through an abort or a restore from a
-   * backup, and null otherwise. A lock's number is its slot's revision when the lock was taken.
+   * backup, and null otherwise. A restore drops all locks, and raises all slots' revisions to
+   * {@code restoreRevision}. A lock's number is its slot's revision when the lock was taken, and so
+   * shows whether the lock predates the restore.
    */
   private @Nullable CommandResult checkFence(Commit commit) {
     Attempt attempt = commit.getAttempt();

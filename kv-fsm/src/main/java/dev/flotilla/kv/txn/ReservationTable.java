@@ -26,8 +26,8 @@ import org.jspecify.annotations.Nullable;
 public final class ReservationTable {
   /**
    * The minimum lifetime of a reservation after its batch's last read. The lifetime equals the time
-   * since the batch's first reservation, up to a maximum, so that even a slow balancer eventually
-   * commits.
+   * since the batch's first reservation, up to a maximum. If a slow batch's reservations expire
+   * before it commits, its retry thus gets longer ones.
    */
   private static final long MIN_LIFETIME_MILLIS = 100;
 

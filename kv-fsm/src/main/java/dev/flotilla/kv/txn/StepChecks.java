@@ -136,8 +136,8 @@ public final class StepChecks {
   }
 
   /**
-   * Validates an attempt (one try of a transaction) and its locks. A lock's number is the slot
-   * revision that the prepare step assigned.
+   * Validates an attempt (one try of a transaction) and its locks. A lock's number is the value of
+   * its slot's revision counter after the prepare step.
    */
   static @Nullable String validate(Attempt attempt, List<SlotLock> locks) {
     if (locks.size() > Slots.COUNT) {
@@ -160,10 +160,10 @@ public final class StepChecks {
   }
 
   /**
-   * Returns the size limit of a step. The transaction's coordinator opts in to the higher limit
-   * with the part's flag {@code large}, so that log entries written under the earlier (legacy)
-   * limit replay with their original results. The flag of the same name on a {@link Commit} is
-   * unrelated: it marks a transaction that spans several log entries.
+   * Returns the size limit of a step. Earlier releases had a lower (legacy) limit, and a log entry
+   * that they rejected must also be rejected when it is replayed. The higher limit therefore
+   * applies only if the coordinator has set the part's flag {@code large}. The flag of the same
+   * name on a {@link Commit} is unrelated: it marks a transaction that spans several log entries.
    */
   static int maxBytes(Part part) {
     return part.getLarge() ? TxnLimits.MAX_BYTES : TxnLimits.LEGACY_MAX_BYTES;

@@ -187,8 +187,9 @@ public final class SubTransaction {
   }
 
   /**
-   * Creates a subtransaction with an explicit size limit. Queries may choose the limit, because
-   * other replicas need not agree on their results.
+   * Creates a subtransaction with an explicit size limit, for a query. A command must have the same
+   * result on every replica, and so takes its limit from the logged {@code part}, but a query runs
+   * on only one replica.
    */
   SubTransaction(
       TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis, int maxBytes) {
@@ -230,9 +231,9 @@ public final class SubTransaction {
 
   /**
    * Returns a rejection that names the oldest transaction (the one with the lowest ballot) holding
-   * a conflicting lock, or null if there is no conflict. Under wait-die, a coordinator may keep its
-   * locks while waiting only if it is older than all conflicting transactions. A lock conflict
-   * shares the retryable status {@code STATUS_SLOT_MOVING} with slot migration.
+   * a conflicting lock, or null if there is no conflict. Under wait-die, the rejected transaction
+   * may wait only if it is older than all lock holders, so it needs to know the oldest. A lock
+   * conflict shares the retryable status {@code STATUS_SLOT_MOVING} with slot migration.
    */
   @Nullable CommandResult checkLockConflicts(Predicate<KeyLock> blocks) {
     KeyLock oldest = null;
@@ -325,8 +326,8 @@ public final class SubTransaction {
   /**
    * Returns whether the evaluated transaction counts as removing a key, which allows it despite a
    * full quota. {@link Deletes} states whether the transaction's deletes are in this group or
-   * another. A delete with {@code passes_quota} does not count. That flag means that a balancer has
-   * already checked the delete's Redis command against the full quota, and allowed it.
+   * another. A delete with {@code passes_quota} does not count, because a balancer has already
+   * taken it into account when it checked the delete's Redis command against the quota.
    */
   boolean removesKey() {
     if (part.getDeletes() != Deletes.DELETES_HERE) {
@@ -381,8 +382,9 @@ public final class SubTransaction {
     List<Long> keyVersions = new ArrayList<>(operationKeys.size());
     for (Key key : operationKeys) {
       DataRecord record = key.state().live();
-      // An absent key may have been created and deleted between two reads, which only its slot's
-      // revision reveals.
+      // An absent key has no revision, but may have been created and deleted between two calls. So
+      // use its slot's revision, which every write in the slot raises. The low bit tells the two
+      // cases apart.
       keyVersions.add(
           record == null ? group.revision(key.slot) << 1 : record.changeRevision() << 1 | 1);
     }

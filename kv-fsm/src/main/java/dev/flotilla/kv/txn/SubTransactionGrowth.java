@@ -20,10 +20,11 @@ import org.jspecify.annotations.Nullable;
  * Sums the bytes that a subtransaction (a transaction's operations in one group) adds under storage
  * quotas that are full.
  *
- * <p>A transaction stores either all its operations' results or only its outcome, for answering
- * retries. In the first case ({@code keepsResults}), from feature level 7 (the cluster-wide format
- * version) on, each subtransaction only reports its growth in those results, and {@link
- * TxnQuotaCheck} checks the total. Any other subtransaction is checked in isolation.
+ * <p>The transaction may free as many bytes in another group. So if possible, the growth is only
+ * reported in the operations' results, and {@link TxnQuotaCheck} checks the total of all groups at
+ * the commit. That requires feature level 7 (the cluster-wide format version), and a transaction
+ * whose commit stores all results ({@code keepsResults}) rather than only its outcome. Any other
+ * subtransaction is checked in isolation.
  */
 final class SubTransactionGrowth {
   /** The growth under one quota, and the index of the operation whose result carries it. */
@@ -61,8 +62,8 @@ final class SubTransactionGrowth {
   void add(
       int op, QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {
     ByteString prefix = rule.getPrefix();
-    // Either flag implies feature level 7 or later. That level changed how sizes are counted, and
-    // the flags say that the quota uses the new, exact sizes or is being recounted to use them.
+    // Both flags were introduced with feature level 7, so either shows that the cluster has reached
+    // that level.
     boolean supportsGrowthReports = rule.getExactSizes() || rule.getRecounts();
     if (keepsResults && supportsGrowthReports) {
       reports.merge(prefix, new Report(op, growthOf(rule, recordKey, before, write)), Report::plus);
@@ -84,8 +85,9 @@ final class SubTransactionGrowth {
   }
 
   /**
-   * Returns the net usage that a write adds, and whether the quota is overfull: at 1.5 times its
-   * limit, a quota rejects added bytes even if the transaction also removes a key.
+   * Returns the net usage that a write adds, and whether the quota is overfull (at 1.5 times its
+   * limit). A full quota still admits growth by a transaction that also removes a key, but an
+   * overfull one does not.
    */
   private static QuotaGrowth growthOf(
       QuotaRule rule, byte[] recordKey, @Nullable DataRecord before, PendingWrite write) {

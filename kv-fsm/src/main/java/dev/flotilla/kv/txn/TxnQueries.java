@@ -82,8 +82,8 @@ public final class TxnQueries {
           ? result.setEvaluated(refusal).build()
           : result.setStatus(refusal.getStatus()).build();
     }
-    // Reserve the keys even if the read must wait. Otherwise a succession of younger locks could
-    // starve it.
+    // Reserve the keys even if a lock blocks the read below. Otherwise a younger transaction could
+    // lock them again before each retry, and the read would starve.
     if (snapshot.hasClaim() && !snapshot.getEndsClaims()) {
       boolean hasPriority =
           group.reservations().reserve(snapshot.getClaim(), snapshot.getPart(), nowMillis);
@@ -91,8 +91,8 @@ public final class TxnQueries {
         return result.setStatus(Status.STATUS_CLAIMED).build();
       }
     }
-    // The empty SlotLock makes every lock with a pending write block the read, even a lock that was
-    // taken after the read began.
+    // Every other transaction's lock with a pending write blocks the read. The empty SlotLock
+    // exempts none of them.
     CommandResult conflict =
         subTxn.checkLockConflicts(lock ->
             lock.blocksRead(SlotLock.getDefaultInstance(), nowMillis)

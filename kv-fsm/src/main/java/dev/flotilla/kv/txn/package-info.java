@@ -58,8 +58,9 @@
  *       with it. A slot rejects every step while its ownership is being transferred.
  *   <li><b>The disk is full.</b> Resolve, Forget and Abort are still accepted.
  *   <li><b>The cluster is restored.</b> The restore resolves all locks by the decisions that had
- *       been stored at the restored point in time. A coordinator may outlive the restore, so Commit
- *       rejects lock numbers up to the revision at which the restored state begins.
+ *       been stored at the restored point in time. A coordinator may outlive the restore, and try
+ *       to commit a transaction whose locks and their writes are gone. Commit therefore rejects
+ *       lock numbers up to the revision at which the restored state begins.
  *   <li><b>A group is recovered after losing its majority.</b> The group keeps its locks and
  *       decisions. If it has lost a step, a transaction may remain partially applied.
  * </ul>

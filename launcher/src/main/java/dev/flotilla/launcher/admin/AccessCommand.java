@@ -109,7 +109,6 @@ public final class AccessCommand implements Callable<Integer> {
         "It needs no token: it connects to the nodes, with the admin certificate if they have TLS."
       })
   int recover(@Mixin ClusterOptions options) {
-    // False spares the replicas from computing a checksum of their data for status replies.
     try (ClusterConnection cluster =
         options.connect(Duration.ofSeconds(3), /* stateHash= */ false)) {
       String token = AccessRecovery.newRootToken(cluster);

@@ -14,7 +14,8 @@ import java.util.concurrent.CompletionException;
 /**
  * Issues a new token for the user {@code root} when all existing tokens are lost. The token's hash
  * is written to the metadata group directly through the nodes, which check certificates but not
- * tokens. Recovery therefore grants no access that the caller did not already have.
+ * tokens. Anyone whom the nodes allow this write can already change all users and roles, so
+ * recovery grants no additional access.
  */
 final class AccessRecovery {
   private AccessRecovery() {}

@@ -42,8 +42,8 @@ final class ClusterViewFetcher implements AutoCloseable {
   ClusterView fetch() {
     ClusterView view = cluster.fetchView();
     // Refusals are Redis commands that a balancer rejected for exceeding a limit, such as that on
-    // memory. Balancers report them to an aggregator on the metadata group's nodes, which keeps
-    // them only in memory. A restart loses them, so all voters are queried.
+    // memory. Balancers report them to aggregators on the metadata group's nodes, which keep them
+    // only in memory. Query all voters, because one that has just restarted has lost its list.
     List<CompletableFuture<List<LimitRefusal>>> refusals =
         metaGroup(view)
             .flatMap(group -> group.voters().stream())

@@ -70,7 +70,6 @@ public final class InitCommand implements Callable<Integer> {
   public Integer call() throws InterruptedException {
     ClusterConfig config = options.cluster().config();
     SettingWarnings.ofFile(config).forEach(terminal::printErr);
-    // With false, the replicas compute no hash of their state.
     try (ClusterConnection cluster =
         new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false)) {
       BootstrapChecks nodes =
@@ -91,8 +90,9 @@ public final class InitCommand implements Callable<Integer> {
             "Groups that are founded go on starting. Repeat the command to finish.");
         bootstrap(config, cluster);
       }
-      // Wait even if the cluster seems initialised: one node may have data of an earlier cluster,
-      // and then the empty nodes never elect a leader.
+      // Wait even if the cluster seems initialised. A single node with data of an earlier cluster
+      // gives that impression, so the empty nodes were not bootstrapped above and never elect a
+      // leader. Waiting makes the command fail instead of reporting success.
       awaitLeaders(nodes, isNew);
       if (isNew) {
         // Wait until every node has read the layout (groups, members and slot assignment) from the

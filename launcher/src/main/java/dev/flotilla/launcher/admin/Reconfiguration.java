@@ -68,7 +68,6 @@ final class Reconfiguration implements AutoCloseable {
   Reconfiguration(Terminal terminal, ClusterOptions options, String group, Duration leaderTimeout) {
     this.terminal = terminal;
     this.options = options;
-    // False spares the replicas from computing a checksum of their data for status replies.
     this.cluster =
         new ClusterConnection(options.cluster().config(), STATUS_TIMEOUT, /* stateHash= */ false);
     try {

@@ -67,7 +67,6 @@ public final class StepDownCommand implements Callable<Integer> {
     ClusterConfig cluster = options.cluster().config();
     if (cluster.group(target).isEmpty()) {
       // The node, or some of its groups, may have been added after the cluster file was written.
-      // False means that the replicas need not report state hashes.
       try (ClusterConnection connection =
           new ClusterConnection(cluster, TIMEOUT, /* stateHash= */ false)) {
         cluster = connection.config();

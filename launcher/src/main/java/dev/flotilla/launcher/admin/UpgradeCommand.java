@@ -78,7 +78,6 @@ public final class UpgradeCommand implements Callable<Integer> {
           action == null ? "--force is for finalize." : "There is no action " + action + ".",
           "As in: flotilla upgrade finalize");
     }
-    // With false, the replicas compute no hash of their state.
     try (ClusterConnection cluster = options.connect(TIMEOUT, /* stateHash= */ false)) {
       if (action != null) {
         return finalizeUpgrade(cluster);

@@ -63,8 +63,9 @@ final class AgentConnection implements AutoCloseable {
     long deadline = System.nanoTime() + WriterSession.LEASE_TTL.plusSeconds(2).toNanos();
     for (boolean first = true; ; first = false) {
       try {
-        // A target records the location after which its lease is named. The predicate tests whether
-        // that is another location, in which case this target is a copy and needs a separate lease.
+        // A lease is named after its target's location, and the target stores that name. A copy of
+        // a target thus still names the original's lease, but needs a separate one. The predicate
+        // detects a copy by comparing the stored location with the actual one.
         WriterSession session =
             WriterSession.open(
                 source,

@@ -31,8 +31,8 @@ record RestoreCoverage(Generation generation, List<RestorableRange> ranges, List
     }
     for (BackupManifest backup : generation.backups()) {
       if (generation.missingLogSegmentAfter(backup).isPresent()) {
-        // Cuts are identified by the metadata group's clock, which never goes back, and so stays
-        // ahead after the nodes' clocks were ahead; timeOf() estimates the real time.
+        // The range ends at a cut's timestamp, which may be too high if the nodes' clocks were once
+        // ahead. timeOf() converts it to the estimated real time, which the other ranges use.
         long end = times.timeOf(generation.ranges(backup).getLast().toMillis());
         lost.add(new RestorableRange(end, end + 1));
       }

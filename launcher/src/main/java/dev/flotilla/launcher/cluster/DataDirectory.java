@@ -216,8 +216,8 @@ public final class DataDirectory {
 
   /**
    * Adds the group that serves the etcd API if a node still has the oldest on-disk format, 1, which
-   * had no such group. A node converts that format at startup, and only this conversion bootstraps
-   * a group that is newly added to the file.
+   * had no such group. The group must be added before the node starts: a node bootstraps a group
+   * that is new in the file only while it converts that format at startup.
    */
   private static ClusterConfig withMigratedGroups(ClusterConfig stored) {
     return formats(stored).contains(NodeIdentityFile.FORMAT_1)
@@ -237,9 +237,9 @@ public final class DataDirectory {
   }
 
   /**
-   * Serializes the configuration with the nodes' format version. Older releases of {@code flotilla
-   * up} rewrite the file before they check the nodes' directories, so the file itself must make
-   * them fail once a downgrade is impossible.
+   * Serializes the configuration with the nodes' format version, which makes releases that cannot
+   * read this format reject the file. An older {@code flotilla up} would otherwise rewrite the file
+   * before it notices that the nodes' directories are too new.
    */
   private static String toYaml(ClusterConfig config) {
     // Node directories that are new or not yet migrated will get the newest format.

@@ -103,7 +103,6 @@ final class BalancerFinder {
   }
 
   private static List<BalancerSummary> fetchRegistered(ClusterOption cluster) {
-    // False spares the replicas from computing a checksum of their data for status replies.
     try (ClusterConnection nodes =
         new ClusterConnection(cluster.config(), META_TIMEOUT, /* stateHash= */ false)) {
       // The layout (the cluster's topology) includes the feature level, the cluster-wide format

@@ -38,8 +38,8 @@ public final class ClusterConnection implements AutoCloseable {
   private static final long REFRESH_INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * How much longer to wait for another node's layout after one node has reported a feature level
-   * at which the layout is static.
+   * How much longer to wait after a node has reported a feature level at which the layout is
+   * static. That node may be out of date, and another may still supply a current layout.
    */
   private static final long GRACE_MILLIS = 250;
 
@@ -149,8 +149,8 @@ public final class ClusterConnection implements AutoCloseable {
                 null,
                 0,
                 known.slots().slotCount(group.id()),
-                // A layout built from the cluster file also lists nodes that are still waiting to
-                // join.
+                // A layout built from the cluster file also lists nodes that are configured to join
+                // the group later. Omit those, because they may not be members.
                 known.group(group.id()).stream()
                     .flatMap(view -> view.members().stream())
                     .filter(member -> group.nodes().contains(member.node()))

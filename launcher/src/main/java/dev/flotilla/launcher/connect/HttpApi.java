@@ -253,7 +253,8 @@ public final class HttpApi {
   public Response send(String method, String path, Map<String, String> headers, byte[] body) {
     Response response = exchange(method, path, headers, body);
     int status = response.status();
-    // 404 and 412 have dedicated exit codes, so their origin is verified like that of a success.
+    // 404 and 412 become the exit codes "not found" and "compare failed". Verify that they, like a
+    // success, come from a balancer and not from some other server.
     if (status == 404 && !response.isApiError()) {
       throw failure("", response);
     }

@@ -59,8 +59,9 @@ public final class KnownBalancers {
       boolean isUnnamed = entry.name().isEmpty();
       BalancerSummary expected = toSummary(entry, BalancerSummary.DOWN);
       if (isUnnamed && !roster.all().isEmpty()) {
-        // The roster forgets a balancer that has no configured name and stays down, so list the
-        // file's address as down. If that address responds, omit it, because it may be a proxy.
+        // List the file's address as down if it is not registered and does not respond, because the
+        // roster forgets unnamed balancers that stay down. An unregistered address that responds is
+        // omitted: it may be a proxy for the registered balancers.
         if (ConfiguredBalancers.setsHttp(fileConfig)
             && roster.statuses().stream().noneMatch(each -> each.http().equals(expected.http()))
             && !HttpProbe.isLiveBalancer(expected.http())) {

@@ -68,7 +68,6 @@ public record Readiness(ClusterView view, List<String> missing) {
       ClusterConfig config, Duration timeout, BooleanSupplier cancelled, Consumer<String> progress)
       throws InterruptedException {
     long deadline = System.nanoTime() + timeout.toNanos();
-    // False means that the nodes' status omits the replicas' state hashes.
     try (ClusterConnection cluster =
         new ClusterConnection(config, STATUS_TIMEOUT, /* stateHash= */ false)) {
       // Start from the groups and members that are cached in the nodes' data directories.

@@ -31,9 +31,9 @@ public interface ExpiryCommands {
   default int ttl(
       @Mixin ClientOptions options,
       @Parameters(paramLabel = "KEY", description = "The key.") String key) {
-    // The conditional GET avoids transferring the value. HEAD would do so too, but would also drop
-    // the body of an error. A Redis collection causes a wrong-type error, which still reports the
-    // expiry.
+    // The conditional GET avoids transferring the value. HEAD would too, but its error responses
+    // have no body with the message. A Redis collection causes a wrong-type error, which still
+    // reports the expiry.
     HttpApi.Response response =
         options
             .client()

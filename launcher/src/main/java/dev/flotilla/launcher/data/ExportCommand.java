@@ -165,7 +165,8 @@ public final class ExportCommand implements Callable<Integer> {
     // The exchange is the balancer's low-level request protocol, used here to watch and read keys.
     try (ExchangeConnection exchange = options.exchange()) {
       // Direct reads use the exchange, which is faster than the Redis API. They are off with
-      // --from, because that option may name another cluster's port.
+      // --from, because that option may name the Redis port of a different cluster than the one
+      // that the exchange is connected to.
       if (explicitUrl == null) {
         redis.useDirectReads(new DirectReads(exchange));
       }

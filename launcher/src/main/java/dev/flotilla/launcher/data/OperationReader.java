@@ -99,7 +99,8 @@ final class OperationReader {
       if (openBrackets.indexOf("[") < 0) {
         throw e;
       }
-      // Abort, because the array's remaining elements must not run as independent operations.
+      // The bad line is inside an array. Stop reading altogether: if only this line were reported
+      // as invalid, the array's remaining lines would be read, and run, as independent operations.
       throw new IOException(e.getMessage(), e);
     }
     if (line != null && openBrackets.indexOf("[") < 0 && line.stripLeading().startsWith("{")) {

@@ -155,7 +155,7 @@ final class RedisSyntaxHints {
       case "GET/2" -> Optional.of(newOperation("get", key));
       case "DELETE/2", "DEL/2", "UNLINK/2" -> Optional.of(newOperation("delete", key));
       case "GETDEL/2" -> Optional.of(newOperation("delete", key).put("return_value", true));
-      // The SET options are the TTL, NX and XX.
+      // The empty string means no TTL.
       case "SETNX/3" ->
           Optional.of(
               put(

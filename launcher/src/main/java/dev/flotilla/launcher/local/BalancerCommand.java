@@ -117,7 +117,7 @@ public final class BalancerCommand implements Callable<Integer> {
     }
     cluster = withRedis(cluster, overrides);
     String log = logName(cluster.balancer());
-    // Starts logging (true allows a copy on standard output), and installs the signal handlers.
+    // Starts logging, and installs the signal handlers.
     StopSignals signals =
         ServerStartup.begin(
             terminal,

@@ -163,7 +163,6 @@ final class DemoTour {
 
     printStep("All replicas have the same state", "flotilla verify");
     StateComparison comparison = new StateComparison();
-    // The argument true makes each replica report a hash of its state.
     try (ClusterConnection cluster =
         new ClusterConnection(config, HASH_TIMEOUT, /* stateHash= */ true)) {
       terminal.progress("waiting for replicas at the same index");
@@ -237,8 +236,8 @@ final class DemoTour {
 
   private void printStatus() {
     terminal.line();
-    // Show only the balancers in the configuration. The roster, which lists those that have
-    // registered at runtime, is passed as empty and up to date (true).
+    // Show only the balancers in the configuration, by passing an empty roster (the list of
+    // balancers that have registered at runtime).
     ClusterView view =
         fetchView()
             .withBalancers(

@@ -31,8 +31,8 @@ final class DuplicateDeletionFilter implements Predicate<String> {
     if (firstLines.size() > MAX_TRACKED) {
       firstLines.pollFirstEntry();
     }
-    // Only the differing lines of other processes are dropped. The first line passes whenever it
-    // recurs.
+    // Another process's line for the same deletion differs from the first line, and is dropped. An
+    // identical line passes.
     return first == null || first.equals(line);
   }
 }

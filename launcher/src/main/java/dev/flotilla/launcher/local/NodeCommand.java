@@ -222,8 +222,9 @@ public final class NodeCommand implements Callable<Integer> {
             zone == null ? "" : zone);
     ClusterConfig cluster = ClusterYaml.read(clusterOption.configFile(), overrides);
     boolean inFile = cluster.node(nodeName).isPresent();
-    // Outside a flotilla up cluster, an unknown name without any join option is more likely a typo
-    // than a new node, unless the node has registered before.
+    // Outside a flotilla up cluster, a name that the cluster file lacks is more likely a typo than
+    // a new node. Such a name is accepted only with a join option, or if the node has registered
+    // before.
     boolean isNew =
         !inFile
             && cluster.node("n" + nodeName).isEmpty()
@@ -271,7 +272,6 @@ public final class NodeCommand implements Callable<Integer> {
     }
     PrivateDirectory.create(self.directory());
     Preflight.requireDiskSpace(self.directory());
-    // The argument true lets FLOTILLA_LOG_OUTPUT copy the log to standard output.
     StopSignals signals =
         ServerStartup.begin(
             terminal,

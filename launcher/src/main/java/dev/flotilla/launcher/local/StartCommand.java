@@ -206,7 +206,8 @@ public final class StartCommand implements Callable<Integer> {
     if (up.fresh) {
       // Reject an unusable --restore backup before any data is deleted.
       var _ = up.checkRestore(directory);
-      // Delete the data here: the new process would delete its own output file.
+      // Delete the data here instead of passing --fresh on. The new process's output file is in the
+      // data directory, and would be deleted too.
       try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {
         if (UpCommand.validateAndClear(up, directory) && !output.json()) {
           terminal.line("Deleted the data in " + directory.path());

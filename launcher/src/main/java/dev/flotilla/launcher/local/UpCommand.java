@@ -399,7 +399,7 @@ public final class UpCommand implements Callable<Integer> {
     try (ClusterConnection cluster =
         new ClusterConnection(config, UPGRADE_TIMEOUT, /* stateHash= */ false)) {
       // Raising the level needs a leader of the metadata group and a response from every member of
-      // each group, which readiness does not imply. Passing true ignores connected balancers of an
+      // each group, which readiness does not imply. Forcing ignores connected balancers of an
       // earlier release.
       Poller.SYSTEM.until(
           () -> new UpgradeReport(cluster.fetchView()).obstacles(/* force= */ true).isEmpty(),

@@ -34,7 +34,6 @@ public record FlotillaRedisPort(
     }
     return new RedisEndpoint(
         address.password() == null ? address.withLogin("default", token) : address,
-        // Verify that the certificate names the URL's host.
         new RedisTls(address.tls() ? tls.get() : null, null, /* verifiesHostname= */ true));
   }
 

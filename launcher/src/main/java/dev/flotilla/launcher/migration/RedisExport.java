@@ -134,9 +134,9 @@ public final class RedisExport {
       for (RedisShard shard :
           RedisShard.discover(destination, destination.info(), "Give it all its slots first.")) {
         RedisScope scope = new RedisScope(database, prefix, shard.slots());
-        // Each Redis master gets a separate copy. ShardCopy uses a source's INFO reply to detect a
-        // stale or incomplete Redis server. Every balancer serves all current keys, so a
-        // placeholder suffices.
+        // Each Redis master gets a separate copy. ShardCopy expects the source's INFO reply, to
+        // detect a Redis server whose data is stale or incomplete. The source here is a balancer,
+        // which always serves all current keys, so a placeholder suffices.
         migration.add(
             new ShardCopy(
                     new FlotillaSource(source, scope),
@@ -164,8 +164,8 @@ public final class RedisExport {
     // SourceState is used only to parse the INFO reply, so its second argument, which identifies
     // the connection that replied, is irrelevant.
     SourceState state = new SourceState(server.info(), 0);
-    // Reject a Flotilla destination: it could be the source cluster itself, and the copy deletes
-    // each collection before writing it.
+    // Reject a Flotilla destination, which could be the source cluster itself. The copy deletes
+    // each collection at the destination before writing it, and would so destroy the original.
     if (FlotillaRedisPort.isFlotilla(state.info())) {
       throw CommandFailure.failed(
           server + " is a Redis port of Flotilla.",

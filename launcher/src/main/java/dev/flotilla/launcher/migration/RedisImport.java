@@ -161,7 +161,6 @@ public final class RedisImport {
     Reply limit = port.inDatabase(0).call("CONFIG", "GET", "proto-max-bulk-len");
     int maxValueBytes = Integer.parseInt(RedisReplies.text(RedisReplies.item(limit, 1)));
     port.raiseMaxBulkStringBytes(maxValueBytes);
-    // The last argument says that the destination is Flotilla.
     return new CopyTarget(port, maxValueBytes, CommandContext.DATABASES, /* isFlotilla= */ true);
   }
 

@@ -45,8 +45,8 @@ public final class DryRunTarget implements KeyTarget {
 
   @Override
   public void flush() {
-    // Read each group separately, because concurrent writes can force a read transaction to retry
-    // only if it spans several groups.
+    // Read each group separately. A read of several groups may have to retry after concurrent
+    // writes, whereas a read of one group never does.
     batch.stream()
         .collect(Collectors.groupingBy(key -> cluster.groupOf(key.name())))
         .values()

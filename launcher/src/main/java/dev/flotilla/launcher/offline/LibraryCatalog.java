@@ -32,7 +32,6 @@ final class LibraryCatalog {
    */
   void add(ByteString code, CopyReport report) {
     try {
-      // The second argument is whether an existing library with the same name is kept.
       if (libraries.load(code, /* keepsExisting= */ true)) {
         report.countLibrary();
       } else if (!libraries.sources().contains(code)) {

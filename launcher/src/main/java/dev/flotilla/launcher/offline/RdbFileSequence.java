@@ -35,7 +35,7 @@ final class RdbFileSequence implements KeySource, Closeable {
   }
 
   static InputFile open(Path file) throws IOException {
-    // Standard input is not used, and the file need not be readable twice.
+    // The empty stream takes the place of standard input, which is not used.
     return InputFile.open(file, InputStream::nullInputStream, /* readTwice= */ false);
   }
 

@@ -48,7 +48,8 @@ final class BalancerRestart {
 
   /**
    * Returns the running balancers in restart order. Balancers that Redis Sentinel clients are
-   * directed to as masters come last, so that clients fail over only once.
+   * directed to as masters come last. Their clients then fail over to a balancer that has already
+   * been restarted, and need not fail over again.
    *
    * @throws CommandFailure if a restart would leave the clients without a balancer
    */

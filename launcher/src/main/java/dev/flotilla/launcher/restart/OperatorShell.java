@@ -36,8 +36,8 @@ record OperatorShell(Duration timeout) {
    */
   void run(String command, Runnable onPoll) throws InterruptedException {
     try {
-      // Capture the output in a file, because a server that the command leaves running would get a
-      // broken pipe.
+      // Capture the output in a file instead of a pipe. A server that the command starts inherits
+      // the output, and its writes would fail once this process closed the pipe.
       Path output = Files.createTempFile("flotilla-restart", ".out");
       try {
         run(command, output, onPoll);

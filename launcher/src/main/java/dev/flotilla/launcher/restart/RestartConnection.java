@@ -40,7 +40,6 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
    * @throws CommandFailure if no node responds
    */
   RestartConnection(ClusterConfig config, String certificate) {
-    // False omits the replicas' state hashes from their status.
     nodes = new ClusterConnection(config, STATUS_TIMEOUT, /* stateHash= */ false, certificate);
     ClusterView view = nodes.fetchView();
     if (view.nodes().stream().noneMatch(ClusterView.Node::answers)) {
@@ -62,8 +61,7 @@ final class RestartConnection implements RestartSteps.Cluster, AutoCloseable {
     return new BalancerRestart.Environment() {
       @Override
       public List<BalancerSummary> balancers() {
-        // Add the cluster file's balancers to those registered in the metadata group. The argument
-        // true accepts that group's record of which ones are up, instead of probing them.
+        // Add the cluster file's balancers to those registered in the metadata group.
         return KnownBalancers.merge(
             KnownBalancers.read(meta.store(), STATUS_TIMEOUT),
             /* isCurrent= */ true,

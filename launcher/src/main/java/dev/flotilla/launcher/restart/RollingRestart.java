@@ -57,11 +57,13 @@ final class RollingRestart {
   }
 
   /**
-   * Returns the nodes in restart order. Nodes that are down come first, because other nodes may
-   * have to wait for them. Leaders come last, so that leadership moves less often.
+   * Returns the nodes in restart order. Nodes that are down come first, because stopping another
+   * node before they are back could cost a group its quorum. Leaders come last, so that leadership
+   * moves less often.
    *
-   * @param names the nodes to restart, or an empty list for all nodes; all must then be responsive,
-   *     because a node may be down on purpose
+   * @param names the nodes to restart, or an empty list for all nodes. With an empty list, all
+   *     nodes must be responsive, so that a node that was stopped on purpose is not started by
+   *     accident
    */
   List<Node> restartOrder(List<String> names) {
     ClusterView view = cluster.view();

@@ -145,9 +145,9 @@ public final class RestoreCommand implements Callable<Integer> {
   private int valueBytes;
 
   /**
-   * A file by which {@code flotilla up} marks its restore as unfinished. The file is deleted before
-   * the nodes discard their seeds, because the file makes {@code flotilla up} repeat the restore,
-   * which is rejected once the seeds are gone.
+   * A file by which {@code flotilla up} marks its restore as unfinished, so that its next start
+   * repeats the restore. A repeated restore is rejected once the nodes have discarded their seeds,
+   * so the file is deleted first.
    */
   @Option(names = "--pending-file", hidden = true)
   private @Nullable Path pendingFile;

@@ -73,8 +73,7 @@ record ClusterSteps(
           e);
     }
     // The users are stored in the metadata group ("meta"), whose members FileLayout takes from the
-    // cluster file. The connection can also fetch a checksum of each replica's data, which the
-    // argument false turns off.
+    // cluster file.
     try (ClusterConnection cluster =
             new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false);
         MetaConnection meta =
@@ -170,8 +169,8 @@ record ClusterSteps(
         new ClusterConnection(config, RESPONSE_TIMEOUT, /* stateHash= */ false)) {
       poller.until(() -> registeredNodes(cluster).containsAll(others), JOIN_TIMEOUT, POLL_MILLIS);
     }
-    // Remove the balancer first: that is rejected if it is still running, and nothing must have
-    // changed by then.
+    // Remove the balancer first. The cluster refuses to remove a running balancer, so the command
+    // then fails before it has changed anything.
     removeIfKnown("balancers", machine.balancer().name());
     removeIfKnown("nodes", machine.node().name());
   }

@@ -150,8 +150,8 @@ public final class ClusterTable {
 
   /**
    * Returns the staleness bound of the optional Redis port on which a balancer serves stale reads.
-   * Uses the longest round trip between sites (data centers), so the bound holds for a balancer in
-   * any of the nodes' sites.
+   * The bound grows with the balancer's round trip to its farthest node, so this method assumes the
+   * longest round trip between any two sites (data centers).
    */
   private static long staleReadsMillis(ClusterView view) {
     return RedisOptions.maxStalenessMillis(SiteRoundTrip.longestNanos(view.roundTrips()));

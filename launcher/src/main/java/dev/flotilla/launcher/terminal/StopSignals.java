@@ -32,8 +32,8 @@ public final class StopSignals {
     StopSignals signals = new StopSignals();
     handle("TERM", signal -> signals.stop(signal, "SIGTERM"));
     // The terminal sends Ctrl-C to the whole process group, but the supervisor decides when each
-    // child stops. The start script therefore ignores SIGINT for supervised children, and the JVM
-    // then refuses a handler.
+    // child stops. The start script therefore launches supervised children with SIGINT ignored, and
+    // the JVM installs no handler for a signal that was ignored at its launch.
     if (System.getenv("FLOTILLA_SUPERVISED") == null) {
       handle("INT", signal -> signals.interrupt());
       handle("HUP", signal -> signals.stop(signal, "the terminal was closed"));

@@ -110,7 +110,6 @@ public final class QuotasCommand implements Callable<Integer> {
     HttpApi http = options.client();
     TopologyApi api = new TopologyApi(http);
     if (evict && !yes) {
-      // This call of setQuota is a dry run.
       long used =
           usedBytes(
               http,

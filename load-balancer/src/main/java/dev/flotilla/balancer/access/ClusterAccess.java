@@ -56,7 +56,8 @@ public final class ClusterAccess implements AccessSource, AutoCloseable {
 
   /**
    * Confirms with a linearizable read that authentication is disabled. The watch's first result may
-   * come from a stale replica, for example after a power failure, and must not grant open access.
+   * come from a stale replica, for example after a power failure, and predate the enabling of
+   * authentication. Trusting that result would let every client in.
    */
   private void confirmDisabled() {
     if (!closed) {

@@ -76,8 +76,9 @@ public final class JwtKeys implements AutoCloseable {
 
   /**
    * Requests a refresh. The future always completes normally, either after a refresh that started
-   * after this call or on timeout. Rate-limited callers wait instead of being rejected, so forged
-   * tokens cannot lock out a valid token.
+   * after this call or on timeout. Rate-limited callers wait for the next refresh. If they were
+   * rejected, forged tokens could use up the rate limit, and a valid token with a new key would
+   * fail.
    */
   CompletableFuture<Void> requestRefresh() {
     CompletableFuture<Void> created = new CompletableFuture<>();

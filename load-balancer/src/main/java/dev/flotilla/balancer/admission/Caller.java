@@ -73,9 +73,10 @@ public final class Caller {
   }
 
   /**
-   * Returns the caller's permissions under the given rules. While authentication is disabled, only
-   * callers with a non-admin TLS certificate are restricted, to accessing keys and reading the
-   * cluster's status. Their principals have no credential (token or password hash).
+   * Returns the caller's permissions under the given rules. While authentication is disabled,
+   * everything is permitted, except that a caller with a non-admin TLS certificate may only access
+   * keys and read the cluster's status. A certificate's principal is recognized by having no
+   * credential (token or password hash).
    */
   public Permissions permissions(AccessRules rules) {
     if (rules.isAuthDisabled()) {

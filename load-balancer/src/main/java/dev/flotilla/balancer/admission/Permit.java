@@ -49,7 +49,8 @@ public final class Permit implements AutoCloseable {
 
   /**
    * This permit's hold on a balancer-wide lock. Only the holder may reserve more memory for a large
-   * response, so that two partial responses cannot deadlock.
+   * response, because two partly built responses could otherwise each wait for the memory that the
+   * other holds.
    */
   private final MemoryReservation growthLock;
 
@@ -245,9 +246,9 @@ public final class Permit implements AutoCloseable {
 
   /**
    * Sends a request. A write without a custom timeout or an identity (a client id and sequence
-   * number for deduplication) may share a Raft command with other callers' writes. The {@link
-   * PhaseTimer}, which measures the operation's latency, travels as the options' retry policy,
-   * because that policy is notified of every wait and retry.
+   * number for deduplication) may share a Raft command with other callers' writes. The options'
+   * retry policy is the operation's {@link PhaseTimer}, which measures latency. The timer takes
+   * that role in order to be notified of every wait and retry.
    */
   private CompletableFuture<KvAnswer> send(KvRequest request, CallOptions options) {
     return request instanceof KvRequest.Write write

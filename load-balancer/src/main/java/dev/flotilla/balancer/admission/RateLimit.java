@@ -51,8 +51,8 @@ final class RateLimit {
       } else if (operations <= 1) {
         return false;
       } else if (before.mayExceedBurstAt.isEmpty()) {
-        // Waits until any earlier excess has drained, so that single operations are not starved
-        // either.
+        // If an earlier request has exceeded the burst, wait until the rate has evened out.
+        // Back-to-back excesses would otherwise leave no permits for single operations.
         long waitNanos = Math.max(SECOND_NANOS, before.busyUntil - nowNanos);
         after = new State(before.busyUntil, OptionalLong.of(nowNanos + waitNanos));
       } else if (before.mayExceedBurstAt.getAsLong() - nowNanos > 0) {

@@ -194,8 +194,8 @@ record RequiredAccess(String name, Privilege privilege, List<KeyRangeAccess> use
     return switch (query.getOpCase()) {
       // STATE returns the store's statistics, such as its key count and size.
       case RANGE, TXN, LEASE, LEASES, STATE -> Privilege.USER;
-      // EVENTS reads the change history of all keys, on behalf of all watches. Each watch is
-      // checked for its own keys.
+      // EVENTS reads the change history of all keys. A client's watch does not need this privilege:
+      // the balancer reads the history for it, and watch() covers only the watched keys.
       case EVENTS -> Privilege.ADMIN;
       case OP_NOT_SET -> throw new IllegalArgumentException("an empty query");
     };

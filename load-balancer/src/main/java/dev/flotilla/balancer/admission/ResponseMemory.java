@@ -4,11 +4,13 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reserves memory for a response that grows page by page. To avoid deadlock, two such responses
- * must never wait for memory while both hold some. A small response therefore grows only if memory
- * is free immediately. Large responses use a separate budget, and only the holder of a
- * balancer-wide growth lock may grow. The memory is held until the request's {@link Permit} is
- * closed.
+ * Reserves memory for a response that grows page by page. The memory is held until the request's
+ * {@link Permit} is closed.
+ *
+ * <p>Two responses that both hold memory and wait for more could deadlock. A small response
+ * therefore waits only for its first reservation, and then grows only if memory is free
+ * immediately. Large responses use a separate budget. They may wait for more, but only one at a
+ * time: the holder of a balancer-wide growth lock.
  *
  * <p>Methods must not be called concurrently.
  */

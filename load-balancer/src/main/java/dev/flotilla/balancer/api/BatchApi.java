@@ -146,17 +146,18 @@ final class BatchApi {
   }
 
   /**
-   * Returns whether the response omits the value because of its size. Such a value stops the
-   * batch's read-ahead: the node loads the value even to return only its size, so reading ahead
-   * would delay other clients.
+   * Returns whether the response omits the value because of its size. After such a response, the
+   * batch drops to one read at a time. A node loads a large value even to return only its size, so
+   * many concurrent reads of such values would delay other clients.
    */
   private static boolean isLarge(KvAnswer answer) {
     return answer instanceof KvAnswer.Found found && !found.complete();
   }
 
   /**
-   * Fetches a large value that the answer omitted. Large values are read sequentially: the batch
-   * would deadlock if later reads held memory that earlier reads wait for.
+   * Fetches a large value that the answer omitted. Such values are fetched one at a time, because
+   * each reserves memory until its result is written, and results are written in order. If a later
+   * read held the memory that an earlier one waits for, the batch would deadlock.
    */
   private static KvAnswer withFullValue(Permit batch, RunningOperation running, KvAnswer answer)
       throws IOException {

@@ -19,9 +19,11 @@ import java.util.function.LongSupplier;
  * of ETags.
  *
  * <p>A command whose precondition fails reports the key's revision. If the HTTP preconditions hold
- * at that revision, the next command requires exactly that revision. The loop makes no reads, so
- * each command depends only on earlier results, which the group stores for deduplication. An HTTP
- * client's retry therefore replays the same commands and takes effect once.
+ * at that revision, the next command requires exactly that revision.
+ *
+ * <p>The loop makes no reads, so that an HTTP client's retry takes effect only once. The group
+ * answers a repeated command with its stored result, so the retry sees the same revisions and sends
+ * the same commands. A read could return a newer revision, and lead to a different command.
  */
 final class ConditionalWrite {
   private static final int MAX_ATTEMPTS = 16;

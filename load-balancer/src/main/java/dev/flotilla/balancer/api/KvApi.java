@@ -222,7 +222,8 @@ final class KvApi {
         KvRequest.Read.ofValue(key, head ? 0 : KvRequest.SMALL_RESPONSE_BYTES, consistency);
     CallOptions options = CallHeaders.parse(request);
     // The permit, which the request received when it was admitted, checks the user's permissions
-    // and runs the operation. Its execute() omits the second read.
+    // and runs the operation. HEAD needs no value, so it uses execute(), which never makes the
+    // second read.
     return (head ? request.permit().execute(get, options) : request.permit().read(get, options))
         .thenCompose(answer -> {
           if (answer instanceof KvAnswer.Found found) {

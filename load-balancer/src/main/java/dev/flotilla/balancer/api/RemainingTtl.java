@@ -10,9 +10,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Determines a key's remaining TTL in milliseconds after an operation. The result of a write, which
- * the group stores for deduplication, does not include the expiry, so a follow-up read fetches it.
- * Only writes that specify a TTL and may not have applied it incur that read.
+ * Determines a key's remaining TTL in milliseconds after an operation. The result of a write does
+ * not include the key's expiry time. So if a write specifies a TTL but may have left the old one in
+ * place, as when its condition fails, a follow-up read fetches the expiry time.
  */
 final class RemainingTtl {
   static final long MAX_READ_NANOS = TimeUnit.SECONDS.toNanos(1);

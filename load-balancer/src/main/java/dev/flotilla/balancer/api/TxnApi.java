@@ -59,9 +59,9 @@ final class TxnApi {
   }
 
   /**
-   * Executes the transaction under the request's permit from admission control. A retryable failure
-   * tells a client that sent a sequence number to retry with the same number, because an earlier
-   * attempt may have taken effect.
+   * Executes the transaction under the request's permit from admission control. If the client sent
+   * a sequence number, a retryable failure warns it to keep that number. The failed request may
+   * itself be a retry of one that took effect, so a new number could apply the transaction twice.
    */
   private CompletableFuture<WebResponse> execute(
       WebRequest request, KvRequest.Txn txn, CallOptions options) {

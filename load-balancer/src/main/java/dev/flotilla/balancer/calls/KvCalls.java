@@ -83,9 +83,10 @@ public final class KvCalls {
   }
 
   /**
-   * Adds a warning to the retryable failure of a write that has a sequence number. Such a write was
-   * rejected before deduplication, and may be the retry of an attempt whose outcome is unknown. The
-   * caller must therefore not switch to a new sequence number.
+   * Adds a warning to the retryable failure of a write that has a sequence number. The failure only
+   * says that this attempt had no effect. An earlier attempt with the same number may have timed
+   * out and still take effect. If the client retried with a new number, the write could then be
+   * applied twice.
    */
   public static KvAnswer withRetryWarning(KvRequest call, CallOptions options, KvAnswer answer) {
     if (options.identity() != null

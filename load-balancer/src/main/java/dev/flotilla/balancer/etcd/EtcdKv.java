@@ -118,9 +118,10 @@ record EtcdKv(EtcdStore store, EventFeed feed, HostCluster cluster, SpaceReclaim
   }
 
   /**
-   * Executes a transaction that writes. A write cannot be repeated to fetch its response again, so
-   * memory is reserved first. A write that returns few keys reserves 0 bytes, which waits only
-   * while other responses have overdrawn the balancer's memory budget.
+   * Executes a transaction that writes. Memory for the response is reserved first, because unlike a
+   * read, a write cannot be repeated if its response does not fit. A write that returns few keys
+   * reserves 0 bytes, and is charged for its response afterwards. Such charges can overdraw the
+   * balancer's memory budget, and only then does a reservation of 0 bytes wait.
    */
   private CompletableFuture<TxnResponse> write(TxnRequest txn, EtcdCall call) {
     long keys = maxReturnedKeys(txn);

@@ -28,8 +28,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class EtcdServices implements AutoCloseable {
   /**
-   * The etcd version reported to clients. Some clients require it for watch progress requests,
-   * which older versions answered too early.
+   * The etcd version reported to clients. Some clients request a watch's progress only from this
+   * version on, because older versions of etcd answered such requests too early.
    */
   public static final String VERSION = "3.5.13";
 
@@ -138,8 +138,9 @@ public final class EtcdServices implements AutoCloseable {
   }
 
   /**
-   * Ends all open calls and waits until the keys of lock waiters are deleted. Otherwise a client
-   * that keeps renewing its lease would acquire a lock without knowing it.
+   * Ends all open calls and waits until the keys of lock waiters are deleted. A key that was left
+   * behind would stay in the lock's queue as long as its client renews the key's lease. That client
+   * would eventually hold the lock without knowing it, because its call has failed.
    */
   @Override
   public void close() {

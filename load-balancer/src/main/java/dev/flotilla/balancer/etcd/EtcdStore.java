@@ -27,10 +27,10 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   static final int MAX_REQUEST_BYTES = 3 << 19;
 
   /**
-   * The query for a group's revision, size and hash. The handler of etcd's Defragment call also
-   * sends it to the groups that store the HTTP and Redis keys. Once such a group has migrated
-   * slots, it rejects queries without {@code followsMoves}, the flag by which a client declares
-   * that it can handle migrations.
+   * The query for a group's revision, size and hash. {@code followsMoves} declares that the sender
+   * can handle slot migrations, and a group that has migrated slots rejects the query without it.
+   * The etcd group has no slots, but the handler of etcd's Defragment call also sends this query to
+   * the groups that do.
    */
   private static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();

@@ -101,7 +101,8 @@ final class KeepAliveStream extends OpenCall<LeaseKeepAliveResponse>
   }
 
   private void renew(long lease, boolean permitted) {
-    // A forbidden lease is replaced by id 0, which never exists. This keeps the responses in order.
+    // A forbidden lease is replaced by id 0, which never exists. Responding to it directly instead
+    // could overtake the responses to earlier renewals.
     var _ =
         renewals
             .renew(permitted ? lease : 0)

@@ -91,7 +91,7 @@ public final class KeyspaceBrowser {
             .setKeysOnly(keysOnly);
     Query query = Query.newBuilder().setRange(request).setPageBytes(PAGE_BYTES).build();
     await(call.reserve(PAGE_BYTES).thenApply(_ -> true));
-    // The read waits for no particular log index (0), and its response may be large (true).
+    // The 0 means that the read waits for no particular log index.
     MvccRequest.Read read =
         new MvccRequest.Read(store.group(), query, Consistency.LINEARIZABLE, 0, /* large= */ true);
     RangePage page = await(store.read(read, call)).result().getRange();

@@ -48,9 +48,9 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
    * @param revision the revision at which to read, or 0 for the current one
    */
   private void readLeader(long revision) {
-    // The state is the store's current and compacted revisions. A feed without other watchers
-    // starts after that current revision. Read the state first, so that the leader is read at least
-    // as recently.
+    // feed.add() needs the store's current and compacted revisions (its state), because a feed
+    // without other watchers starts after that current revision. Read the state first, so that the
+    // feed does not start beyond the revision at which the current leader is read.
     store
         .state(call.options())
         .thenCompose(storeState ->

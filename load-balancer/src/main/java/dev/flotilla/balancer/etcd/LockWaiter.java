@@ -91,9 +91,10 @@ final class LockWaiter<A> extends OpenCall<A> {
 
   private Contender contender() {
     ByteString key = LockKeys.key(name, lease);
-    // A client that retries with the same lease finds the key of its earlier call, and the
-    // contender takes that key over by writing it again. That is unnecessary if this balancer knows
-    // that the key already holds the lock.
+    // A client that retries with the same lease finds the key of its earlier call, which that call
+    // may be about to delete. The contender prevents that by writing the key again, because only
+    // the last writer deletes it. The callback avoids this write if the earlier call got the lock,
+    // and so will not delete the key.
     return new Contender(name, value, lease, created -> queues.wasGranted(key, created));
   }
 
@@ -131,8 +132,9 @@ final class LockWaiter<A> extends OpenCall<A> {
   }
 
   private void write(TxnRequest txn) {
-    // Authorised only once: a permission revoked later must not hide the first attempt's outcome.
-    // The client session then assigns a sequence number, so that retries take effect only once.
+    // Check permissions only before the first attempt. If a retry were denied, it would stay
+    // unknown whether the first attempt wrote the key. All attempts carry one sequence number from
+    // the session, so the write takes effect only once.
     loop.whenDone(
         store.authorise(Command.newBuilder().setTxn(txn).build(), call),
         (_, error) -> {
@@ -149,8 +151,9 @@ final class LockWaiter<A> extends OpenCall<A> {
   }
 
   /**
-   * Retries a write until its outcome is known, even after the call has ended. Otherwise an
-   * orphaned key could acquire the lock.
+   * Retries a write until its outcome is known, even after the call has ended. A key that was
+   * written unnoticed would not be removed, and could acquire the lock for a client that no longer
+   * waits.
    */
   private void write(TxnRequest txn, CallerIdentity identity, int attemptsLeft) {
     CallOptions options = new CallOptions(ended ? 0 : call.options().timeoutNanos(), identity);

@@ -116,8 +116,9 @@ final class RangeCall {
     }
     Optional<RangeRequest> more = pages.add(answer.result().getRange());
     long maxBytes = Math.max(MIN_RESPONSE_LIMIT_BYTES, memory.maxBytes() / memoryFactor);
-    // Near the size limit, truncate() ends the response early if the request has a limit and is in
-    // key order, because such a client continues after the last key.
+    // Near the size limit, truncate() ends the response early and sets its "more" flag, if the
+    // request has a limit and is in key order. A client that sends such a request is paginating,
+    // and will request the remaining keys.
     if (pages.bytes() + PAGE_BYTES > maxBytes && !pages.truncate() && pages.bytes() > maxBytes) {
       return CompletableFuture.failedFuture(
           EtcdErrors.error(
@@ -132,7 +133,8 @@ final class RangeCall {
             ? CompletableFuture.completedFuture(true)
             : memory.growTo(Math.min(neededBytes * memoryFactor, memory.maxBytes()), waitNanos);
     // Null means that another call holds the growth lock, which lets only one large response grow
-    // at a time. Discard the pages, wait for the lock, and start again.
+    // at a time. Waiting for it while holding memory could deadlock, so discard the pages, wait for
+    // the lock, and start again.
     if (reserved == null) {
       dropPages();
       return whenGranted(memory.awaitGrowthLock(waitNanos), () -> readPage(pages.first()));

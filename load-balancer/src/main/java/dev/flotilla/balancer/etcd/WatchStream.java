@@ -410,7 +410,8 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   private void checkProgress() {
-    // A client resumes after this revision, so it must not precede a sent event or a watch's start.
+    // A client that reconnects resumes all its watches after the reported revision. Too low a
+    // revision would make it receive events twice, or events from before a watch's start.
     long reached = Math.max(progressRevision, sentRevision);
     long revision =
         watches.values().stream()

@@ -115,8 +115,8 @@ record ExchangeCalls(
    * deletes.
    */
   private static CompletableFuture<Answer.Builder> beginDeletion(KeyInterval keys, Permit permit) {
-    // The client's scans reveal the keys, so the argument true also requires read permission. A
-    // user without it is rejected not here, but at the first scan.
+    // The client's scans need read permission. A user without it is rejected not here, but at the
+    // first scan.
     KvAnswer.Failed refused =
         permit.permissions().mayRead(keys)
             ? permit.beginDelete(keys, /* revealsKeys= */ true)

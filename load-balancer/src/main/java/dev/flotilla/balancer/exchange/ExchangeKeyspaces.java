@@ -59,8 +59,8 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
                     service, group, CallDeadline.startNow(remaining)::remainingOptions)
                 .execute(command, permit)
                 .thenApply(AnswerFormat::encodeKeyspace);
-    // As in the etcd API, renewals are not rate-limited, because a busy user would lose their
-    // locks.
+    // As in the etcd API, lease renewals are not rate-limited. Otherwise a user at the limit could
+    // not renew its leases, and would lose the locks attached to them.
     MvccRequest request = new MvccRequest.Execute(group, command);
     return runRecorded(
         command.hasRenewLeases() ? null : permit.authorize(request),
@@ -185,9 +185,9 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
   }
 
   /**
-   * Waits until a replica has applied {@code minIndex}, and then reads a page of events. The wait
-   * uses a separate small query, because all callers share a low concurrency limit for large
-   * responses.
+   * Waits until a replica has applied {@code minIndex}, and then reads a page of events. Only a few
+   * reads with large responses may be in flight at a time. The wait is therefore a separate small
+   * query, so that idle watches do not block such reads.
    */
   private CompletableFuture<Answer.Builder> events(
       int group, ReadEvents events, long minIndex, Permit permit, CallOptions options) {

@@ -189,9 +189,9 @@ record ExchangeWatches(KeyFeeds feeds) {
 
     /**
      * Strips the change notes, which describe writes for Redis's keyspace notifications. Notes are
-     * internal to the Redis port, and may contain data that the caller may not read. A client that
-     * continuously exports changes only needs to know which writes of a hash were caused by field
-     * expiry, so those events are marked as expired.
+     * internal to the Redis port, and may contain data that the caller may not read. One fact is
+     * kept: a write of a hash that only expired fields is marked as expired, so that a client that
+     * exports changes does not mistake it for an application's write.
      */
     private static List<Event> withoutNotes(List<Event> changes) {
       List<Event> stripped = new ArrayList<>(changes.size());

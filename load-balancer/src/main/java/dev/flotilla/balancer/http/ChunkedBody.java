@@ -101,7 +101,8 @@ public final class ChunkedBody {
           if (!sent.isSuccess()) {
             failed = true;
           }
-          // One atomic update, so that a writer on another thread cannot miss onReady.
+          // Derive the counts before and after from one atomic update. With two reads, a concurrent
+          // write could hide the drop below the watermark, and onReady would never run.
           long left = unsentBytes.addAndGet(-bytes);
           boolean readyAgain = left < HIGH_WATERMARK_BYTES && left + bytes >= HIGH_WATERMARK_BYTES;
           onProgress.run();

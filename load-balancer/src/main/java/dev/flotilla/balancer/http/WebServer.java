@@ -65,7 +65,7 @@ public final class WebServer implements AutoCloseable {
             registry,
             HttpConnections.newBlockingExecutor());
     Credentials credentials = options.credentials();
-    // On a public server, client certificates are optional.
+    // A "public" server is one that does not require client certificates.
     SslContext tls = credentials == null ? null : credentials.forPublicServer("http/1.1");
     int maxLineBytes =
         Math.max(

@@ -60,7 +60,8 @@ public final class MemoryInfo {
     process.residentBytes().ifPresent(bytes -> addBytes("used_memory_rss", bytes, out));
     addBytes(
         "used_memory_peak", peakBytes.merge(quota.map(QuotaStatus::prefix), used, Math::max), out);
-    // Alerts also divide by this field, and a quota on disk may exceed the machine's memory.
+    // Alerts also divide used_memory by this field. A quota limits data on disk, so its usage may
+    // exceed the machine's memory, which would raise a false alert.
     addBytes("total_system_memory", Math.max(systemBytes, limit), out);
     out.accept(
         "mem_fragmentation_ratio",

@@ -48,7 +48,6 @@ public record LeaseCheckingExecutor(
   private static CompletableFuture<Command> authorize(
       LeasePermissions permissions, Command command) {
     if (!command.hasRenewLeases() || permissions.mayUseAll()) {
-      // With "true", another user's lease is rejected even if the caller may access its keys.
       return permissions.check(command, /* mustOwn= */ true).thenApply(_ -> command);
     }
     // Another user's lease is replaced by id 0, which never exists, so it is reported as expired.
@@ -99,7 +98,7 @@ public record LeaseCheckingExecutor(
   private MvccAnswer refusal(Throwable error) {
     Throwable cause = error instanceof CompletionException ? error.getCause() : error;
     Refusal refusal = cause instanceof Refusal known ? known : readFailure("internal error");
-    // The term is unknown (0), and false means that no write was sent.
+    // The term is unknown (0).
     return KvAnswer.Failed.unanswered(
         group, 0, refusal.code, /* isWrite= */ false, String.valueOf(refusal.getMessage()));
   }

@@ -57,7 +57,8 @@ public record Probes(
 
   /**
    * Serves the probe by which a proxy chooses among balancers. The probe fails only if no node is
-   * reachable, because any other balancer would then serve at least as well.
+   * reachable, because only then is every other balancer certain to serve at least as well as this
+   * one.
    */
   private WebResponse reachability(WebRequest request) {
     boolean reaches = nodes.isAnyReachable().join();

@@ -54,7 +54,8 @@ public final class ClassPreloader {
         String name = entry.getName().replace('/', '.');
         if (name.startsWith(member.getPackageName() + ".") && name.endsWith(SUFFIX)) {
           String type = name.substring(0, name.length() - SUFFIX.length());
-          // Reflection makes the JVM link the class. Static initializers keep their usual order.
+          // getConstructors() makes the JVM link and verify the class. The class is not
+          // initialized, so its static initializers still run at its first real use.
           var _ = Class.forName(type, false, member.getClassLoader()).getConstructors();
         }
       }

@@ -252,8 +252,9 @@ final class CommandIntake {
     client.session.submit(received);
     boolean publishes = command != null && command.spec.sessionHandling() == SessionAction.PUBLISH;
     if (publishes && !delayedPublish && clients.loops().size() > 1) {
-      // Delays the PUBLISH until the other loops have read their sockets, because redis-py
-      // publishes without waiting for the confirmation of another connection's SUBSCRIBE.
+      // redis-py may send SUBSCRIBE on one connection, and then PUBLISH on another without waiting
+      // for the confirmation. Delay the PUBLISH until the other event loops have read their
+      // sockets, or it could overtake the SUBSCRIBE, and the subscriber would miss the message.
       delayedPublish = true;
       client.loop.afterAllHaveRead(clients.loops(), client.session.pause(received));
     }
@@ -276,9 +277,9 @@ final class CommandIntake {
   }
 
   /**
-   * Returns whether the command counts against the limit of operations in flight. After an error
-   * that invites a retry, the session refuses the rest of the client's pipeline, so that commands
-   * cannot take effect out of order. Only subscription changes count meanwhile.
+   * Returns whether the command counts against the limit of operations in flight. After a transient
+   * error, the session refuses the rest of the client's pipeline, except for subscription changes.
+   * The refused commands never run, so they do not count.
    */
   private boolean countsAsOperation(CommandSpec command) {
     return command.needsCluster()
@@ -309,10 +310,12 @@ final class CommandIntake {
 
   /**
    * Closes the connection because the access rules are not loaded yet. If it stayed open, the rules
-   * could arrive after a rejected MULTI, and the rest of the transaction would run.
-   * Connection-level commands and subscriptions wait first, and then get no reply: after a
-   * handshake error ioredis fails all pending commands, and a failed SUBSCRIBE terminates its
-   * process.
+   * could arrive just after a MULTI was rejected, and the following commands would run outside any
+   * transaction.
+   *
+   * <p>Connection-level commands and subscriptions wait for the rules until the timeout, and the
+   * connection then closes without an error reply. After a handshake error, ioredis fails all
+   * pending commands, and a failed SUBSCRIBE terminates its process.
    *
    * @return false if the command must keep waiting
    */

@@ -47,8 +47,8 @@ final class ConnectionLoop implements IoLoop {
   final EventLoop eventLoop;
 
   /**
-   * This loop's read cache, which is kept current by roll calls: quorum checks that confirm a
-   * group's leader and return the keys that have changed.
+   * This loop's cache of keys and values, which it validates with the Raft groups before serving
+   * reads. Such a validation is called a roll call.
    */
   final RollCalls cache;
 

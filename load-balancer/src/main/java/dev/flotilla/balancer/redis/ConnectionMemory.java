@@ -87,8 +87,9 @@ final class ConnectionMemory {
   }
 
   /**
-   * Returns whether sending the connection's own replies would release too little memory to make
-   * progress. A client may write a whole MULTI before it reads the first QUEUED.
+   * Returns whether most of the connection's memory belongs to an incomplete command or MULTI, so
+   * that waiting for replies to be sent would release too little. Some unread replies are
+   * tolerated, because a client may write a whole MULTI before it reads the first QUEUED.
    */
   boolean needsLoan() {
     return queuedBytes + client.connection.unreadBytes() <= unfinishedBytes() / 3;

@@ -5,8 +5,8 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * A small pool of loans. A loan is a permit for one Redis connection to use memory without a
- * reservation from admission control. Without loans, partly received commands could deadlock by
- * waiting for each other's memory. Thread-safe.
+ * reservation from admission control. Without loans, partly received commands could reserve all
+ * memory, and each would wait forever for the memory to receive its remainder. Thread-safe.
  */
 final class MemoryLoans {
   private final Semaphore free;
@@ -26,8 +26,8 @@ final class MemoryLoans {
   }
 
   /**
-   * Returns a counter that increases while the loans' holders make progress. Waiting connections
-   * use it to extend their timeouts.
+   * Returns a counter that increases while the connections that hold loans are active. A connection
+   * that waits for a loan extends its timeout as long as the counter increases.
    */
   long progress() {
     return progress.get();

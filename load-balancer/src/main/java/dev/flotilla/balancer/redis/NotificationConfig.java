@@ -25,7 +25,8 @@ final class NotificationConfig {
 
   /**
    * Sets the event classes. If the requested events are already enabled, the command succeeds
-   * without any privilege, because applications fail to start if it is rejected.
+   * without any privilege, because some applications send it at every start, and do not start if it
+   * is rejected.
    */
   static CompletableFuture<Reply> set(
       RedisClients clients, NotificationSetting setting, RedisClient client, ByteString value) {

@@ -177,8 +177,9 @@ final class ReceivedCommand extends PendingCommand implements OperationRecord {
   }
 
   /**
-   * Returns the function's name or the script's SHA-1. An argument that is a single identifier is a
-   * name or digest, because it cannot be a script's source.
+   * Returns the function's name or the script's SHA-1. The first argument is a name (FCALL), a
+   * SHA-1 (EVALSHA) or a source (EVAL), which must be hashed. A single word is never a valid
+   * source.
    */
   @Override
   public @Nullable String script() {

@@ -168,8 +168,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     return clients.host().nanoTime();
   }
 
-  // ---- reading ----
-
   @Override
   public void channelRead(ChannelHandlerContext context, Object message) {
     ByteBuf bytes = (ByteBuf) message;
@@ -244,7 +242,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     advance(true);
   }
 
-  /** Submits commands. {@code isNextInLine}: all longer-waiting connections were just retried. */
+  /** Submits commands. {@code isNextInLine}: it is this connection's turn for scarce memory. */
   private void advance(boolean isNextInLine) {
     if (state != State.OPEN) {
       return;
@@ -260,8 +258,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       drainAndClose(CloseReason.BACKLOG);
     }
     updateReservations();
-    // Reads on to detect a blocked client's disconnect, or to free a client stuck writing. A loan
-    // is a permit to overdraw, that is, to use memory that admission control could not reserve.
+    // Keep reading to see a blocked client disconnect, or to let a client finish writing its
+    // pipeline, so that it starts to read the replies. A loan is a permit to overdraw, that is, to
+    // use memory that admission control could not reserve.
     setReading(
         reader.isEmpty()
             || isBlocked()
@@ -292,8 +291,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       memory.updateReservation();
     }
   }
-
-  // ---- callbacks from the session ----
 
   @Override
   public @Nullable Reply admit(CommandSpec spec, PendingCommand command) {
@@ -341,7 +338,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       if (closeReason == CloseReason.BACKLOG) {
         writer.add(client.version, closeReason.errorReply(), now());
       }
-      dropPendingCommands(); // not a real timeout; the client retries at another balancer
+      // The null reply is no real timeout. Without it, the client retries at another balancer.
+      dropPendingCommands();
       return;
     }
     wait = wait == Wait.INTERRUPTED ? Wait.NONE : wait;
@@ -351,7 +349,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     boolean large = bytes > AdmissionControl.SMALL_BYTES;
     boolean isDropped = large && !tryKeepReply(oldest, bytes);
     memory.endReadRetry();
-    // Rerun a read whose reply found no memory, unless that reorders it or evades CLIENT TRACKING.
+    // Rerun a read whose reply was dropped for lack of memory. The read must be the last command,
+    // or it would now run after later ones. CLIENT TRACKING could miss a rerun, so it must be off.
     boolean isLast = state == State.OPEN && !hadMoreInput && client.session.pendingCount() == 0;
     if (isDropped && isLast && !oldest.mayBlock() && client.session.tracking().mode() == null) {
       writer.removeLast();
@@ -384,8 +383,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     return memory.tryKeepReply(bytes, answered.isReadOnly()) || !answered.isReadOnly();
   }
 
-  /** Replaces a reply by an error. TRYAGAIN invites a resend, so no later command may write. */
+  /** Replaces the latest reply, for which there is no memory, by an error. */
   private Reply refuseReply() {
+    // After TRYAGAIN the client may resend its pipeline, so a write that is queued behind this
+    // command could run twice. If there is such a write, the error is ERR instead.
     boolean mayRetry = client.session.refuseRestIfReadOnly();
     Reply error =
         Reply.error((mayRetry ? "TRYAGAIN " : "ERR ") + CommandIntake.NO_MEMORY_FOR_REPLY);
@@ -477,8 +478,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       tlsCloseDelay.releaseIfDrained();
     }
   }
-
-  // ---- timeouts and closing ----
 
   @Override
   public void checkTimeouts() {

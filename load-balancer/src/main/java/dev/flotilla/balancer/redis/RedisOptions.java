@@ -36,8 +36,8 @@ public record RedisOptions(
 
   /**
    * Returns the maximum age of a stale read from the balancer's cache, given the round trip to the
-   * farthest node. Roll calls (quorum checks that confirm the leader and return the invalidated
-   * keys) keep that cache current.
+   * farthest node. {@link RollCalls} keeps that cache current by polling the groups for changed
+   * keys.
    */
   public static long maxStalenessMillis(long roundTripNanos) {
     return Math.ceilDiv(RollCalls.staleBoundNanos(roundTripNanos), 1_000_000);

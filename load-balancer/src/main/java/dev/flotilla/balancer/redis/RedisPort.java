@@ -161,8 +161,8 @@ public final class RedisPort implements AutoCloseable {
       throws IOException {
     RedisPort port = new RedisPort(options, host, loops, registry);
     if (options.sentinel() != null) {
-      // Sentinel clients use one balancer as their master. The others get their first clients in a
-      // failover, when those should not wait for loading.
+      // Load the engine now. Sentinel clients all use one balancer as their master, so the other
+      // balancers get their first clients during a failover, which lazy loading would prolong.
       var _ = CompletableFuture.supplyAsync(port::loadCommandService, port.loop).join().join();
     }
     return port;

@@ -68,7 +68,9 @@ final class SentinelEvents {
     // Report any failover since this connection looked up the master.
     pushes.addAll(subscriptions.missedSwitchMessages(membership::master));
     if (isFirst) {
-      // Lettuce looks up the master only after an event, even when it has just reconnected.
+      // The Lettuce client looks up the master again only when it receives an event, so it would
+      // miss a failover that happened while it was disconnected. Send it an event for each name
+      // that has failed over.
       failedOverNames.forEach(name ->
           pushes.addAll(subscriptions.messages("+reset-master", "master " + describe(name))));
     }

@@ -46,8 +46,9 @@ final class SizeScanScheduler {
   private final BackgroundBudget budget;
 
   /**
-   * The unfinished scans, of which the head is running or scheduled. Their number is bounded,
-   * because callers reserve memory for each scan. Guarded by the queue's own monitor.
+   * The unfinished scans, of which the head is running or scheduled. The queue needs no limit,
+   * because each request for a scan first reserves part of the balancer's limited memory. Guarded
+   * by the queue's own monitor.
    */
   private final Queue<QueuedScan> queue = new ArrayDeque<>();
 

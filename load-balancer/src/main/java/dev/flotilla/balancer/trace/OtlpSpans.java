@@ -55,8 +55,8 @@ final class OtlpSpans implements OperationListener {
             .disableShutdownHook()
             // Uses the specification's default protocol. The Java SDK would default to gRPC.
             .addPropertiesSupplier(() -> Map.of("otel.exporter.otlp.protocol", "http/protobuf"))
-            // Overrides OTEL_ variables that may be shared with applications that export more than
-            // traces.
+            // Export only traces, even if OTEL_ variables that are meant for other applications
+            // enable metrics or logs.
             .addPropertiesCustomizer(_ ->
                 Map.of(
                     "otel.metrics.exporter",

@@ -23,8 +23,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * This balancer's view of the storage quotas, each of which limits the bytes under a key prefix.
- * While any quota exists, this class polls the groups for its usage once per second, and reports to
- * one group how many writes the Redis port has rejected. Thread-safe.
+ * While any quota exists, this class polls the groups for the quotas' usage once per second, and
+ * reports to one group how many writes the Redis port has rejected. Thread-safe.
  */
 public final class QuotaWatch implements AutoCloseable {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -181,7 +181,7 @@ public final class QuotaWatch implements AutoCloseable {
   /**
    * Sends the counts of rejected writes to a group, which adds them to the quotas' statistics. They
    * travel in a tick, a command that changes no key. A failed report is not retried, because it may
-   * have been applied.
+   * have been applied and would then count twice.
    */
   private void reportRefusals(ClusterState state) {
     Tick.Builder tick = Tick.newBuilder();
@@ -192,8 +192,9 @@ public final class QuotaWatch implements AutoCloseable {
     }
     if (tick.getRefusedCount() > 0) {
       ByteString command = Command.newBuilder().setTick(tick).build().toByteString();
-      // Any group can store the counts. The owner of slot 0 is used, because a group without slots
-      // may be removed before its counters are read again.
+      // Any group can store the counts, because a poll sums those of all groups. Choose one that
+      // owns a slot: a group without slots may be removed before the next poll, which would lose
+      // the counts.
       var _ = groups.command(state.slots().groupOf(0), command, INTERVAL_NANOS);
     }
   }

@@ -83,8 +83,8 @@ public final class TrafficMeter implements Supplier<Traffic> {
         continue;
       }
       double rate = increase(failures) / seconds;
-      // Excludes the metadata group, which only the balancer itself calls, even at startup before
-      // there is a leader.
+      // The total omits the metadata group's failures, which are not those of clients: only the
+      // balancer itself calls that group, even at startup before the group has a leader.
       failed += tag(failures, "group").equals(GroupView.META) ? 0 : rate;
       byGroup.merge(tag(failures, "group"), new Rates(0, 0, rate), Rates::plus);
     }

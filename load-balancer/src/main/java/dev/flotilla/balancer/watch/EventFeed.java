@@ -187,8 +187,9 @@ public final class EventFeed {
   }
 
   /**
-   * Completes when the feed has read all events before a revision, or after one second. Compaction
-   * waits for this, so that live watchers lose no events.
+   * Completes when the feed has read all events before a revision, or after one second. The
+   * balancer waits for this before it forwards an etcd Compact request, which would otherwise
+   * delete events that live watchers have yet to receive.
    */
   public CompletableFuture<@Nullable Void> awaitRevision(long revision) {
     CompletableFuture<@Nullable Void> reached = new CompletableFuture<>();

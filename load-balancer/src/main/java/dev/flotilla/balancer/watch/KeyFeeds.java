@@ -112,7 +112,6 @@ public final class KeyFeeds implements AutoCloseable {
     private final Feeds.Subscriber subscriber;
 
     SubscriberAdapter(KeyInterval keys, long from, Feeds.Subscriber subscriber) {
-      // Subscribers do not need previous values.
       super(keys, /* wantsPrevValues= */ false, from);
       this.subscriber = subscriber;
     }

@@ -57,9 +57,9 @@ public final class MassDeletions {
   }
 
   /**
-   * Returns the timestamp to record for a deletion that starts now, to which a point-in-time
-   * restore can safely return. A restore includes the whole given millisecond, and the first key
-   * may be deleted within the current one.
+   * Returns the timestamp to record for a deletion that starts now. A point-in-time restore to this
+   * timestamp undoes the whole deletion. The current millisecond would be too late: the first key
+   * may be deleted within it, and a restore replays all writes of the given millisecond.
    */
   public static long restorePoint(long nowMillis) {
     return nowMillis - 1;

@@ -38,8 +38,8 @@ public record FieldExpiry(
   public static final int BYTES = 2 + COMPONENT_BYTES;
 
   /**
-   * An exclusive upper bound on the size of a B+tree's root. Larger values cannot have this header,
-   * so nodes can replace them without reading them.
+   * An exclusive upper bound on the size of a B+tree's root. A node that overwrites a larger value
+   * therefore need not read that value to look for this header.
    */
   public static final int ROOT_LIMIT_BYTES = 32 << 10;
 

@@ -179,8 +179,8 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      // An older replica would ignore maxStringBytes, and count the whole value against the limit
-      // on the transaction's response size.
+      // maxStringBytes omits larger strings from the result. An older replica would include them,
+      // so it alone might exceed the limit on the transaction's response size, and diverge.
       return command.getRead().getMaxStringBytes() != 0 ? Levels.V0_5 : super.level(command);
     }
 

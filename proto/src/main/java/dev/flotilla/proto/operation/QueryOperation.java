@@ -8,10 +8,8 @@ import dev.flotilla.range.KeyInterval;
 import java.util.List;
 
 /**
- * The metadata of each operation that a {@link Query} can carry: its name, the keys that it reads,
- * and its feature level (the cluster-wide version that it needs). A {@link KeyRangeAccess} with the
- * flags true and false means that the user needs read permission for the keys, but no write
- * permission.
+ * The metadata of each operation that a {@link Query} can carry: its name, the keys that the user
+ * must be permitted to read, and its feature level (the cluster-wide version that it needs).
  */
 public enum QueryOperation implements Operation<Query> {
   GET("get", Levels.V0_1, true) {

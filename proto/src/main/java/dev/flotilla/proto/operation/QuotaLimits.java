@@ -17,7 +17,8 @@ public final class QuotaLimits {
    */
   public static final int MAX_PREFIX_BYTES = 128;
 
-  // The message must not change, because replicas store it and balancers parse it.
+  // The message must not change. Replicas of different releases must store the same result for a
+  // rejected write, and balancers parse the prefix out of it.
   private static final String BEFORE_PREFIX = "the quota on '";
   private static final String AFTER_PREFIX = "' is full";
 

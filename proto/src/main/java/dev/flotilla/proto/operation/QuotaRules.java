@@ -43,9 +43,9 @@ public final class QuotaRules {
   }
 
   /**
-   * Returns whether nothing grows except possibly key names. Even an overfull quota accepts such
-   * growth, because Redis job queue libraries dequeue by renaming keys, and the maximum key length
-   * bounds it.
+   * Returns whether nothing grows except possibly key names. Even an overfull quota accepts such a
+   * write, because Redis job queue libraries dequeue by renaming keys, and could otherwise not
+   * drain their queues. The maximum key length bounds this growth.
    */
   public static boolean onlyRenames(QuotaGrowth growth) {
     return growth.getKeys() <= 0 && growth.getContentBytes() <= 0;

@@ -81,10 +81,9 @@ public final class TxnLimits {
   public static final int MAX_CLEANUP_BATCH_SIZE = 1_000;
 
   /**
-   * The maximum ballot (the number that orders transactions by age, oldest first). The slot of a
-   * transaction's first key stores its commit decision. Once an attempt is aborted, that slot
-   * rejects commits with the same or a lower ballot, so a retry needs a higher one. The limit
-   * leaves room for that without overflow.
+   * The maximum ballot (the number that orders transactions by age, oldest first). The retry of an
+   * aborted transaction needs a higher ballot, and this limit leaves room for that without
+   * overflow.
    */
   public static final long MAX_BALLOT = 1L << 62;
 

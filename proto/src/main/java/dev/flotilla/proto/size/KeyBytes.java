@@ -43,9 +43,9 @@ public final class KeyBytes {
 
   /**
    * Returns the size that release 0.5 computes. That release misreads a root with auxiliary trees
-   * (which store a Redis stream's consumer groups), and so misses the entries of such a stream.
-   * Stored quota usage and the evictions in old Raft logs depend on this result, so it must never
-   * change.
+   * (which store a Redis stream's consumer groups), and so misses the entries of such a stream. The
+   * error must be preserved: that release stored quota usage and evicted keys by this size, and
+   * replaying its Raft log entries must give the same results.
    */
   public static long ofCollectionLegacy(ByteString root) {
     return ofRoot(root, Integer.MAX_VALUE);

@@ -112,7 +112,6 @@ public final class SavedStateMachine implements StateMachine {
     }
     content.flip();
     if (content.limit() < HEADER_BYTES || content.getInt(0) != checksum(content)) {
-      // True reports corrupt data, as opposed to an I/O error.
       throw new StateStorageException(source + FILE + " fails its checksum", /* damage= */ true);
     }
     return content;

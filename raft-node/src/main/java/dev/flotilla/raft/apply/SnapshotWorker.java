@@ -113,8 +113,9 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
   }
 
   /**
-   * Deletes the snapshots before {@code index}, up to which the log was compacted, including the
-   * newest. Neither a peer nor a restart could continue from them.
+   * Deletes all snapshots before {@code index}, up to which the log was compacted, even if none
+   * remains. The entries that follow those snapshots are gone, so neither a peer nor a restart
+   * could continue from them.
    */
   public void onCompacted(int group, long index) {
     if (exchange.store(group).hasUnusedBefore(index)) {
@@ -178,8 +179,9 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     } catch (IOException e) {
       throwIfDiskFailed(e);
       log.warn("group {}: no folder for a checkpoint", group, e);
-      // Report a failed transfer, so that the leader tries again (hazard H43). A SnapshotFailed
-      // event would not help: it covers only the peers named in an earlier CheckpointNeeded event.
+      // Report a failed transfer to this peer, so that the leader tries again (hazard H43). A
+      // SnapshotFailed event would fail only the transfers for which CheckpointNeeded was sent, and
+      // this is not one of them.
       onSent(group, peer, /* success= */ false, 0);
     }
   }

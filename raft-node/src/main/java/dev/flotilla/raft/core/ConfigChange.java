@@ -186,8 +186,7 @@ final class ConfigChange {
     }
     boolean leaderRemoved = !effective.isVoter(replica.self);
     if (leaderRemoved || followers.all().size() != effective.all().size() - 1) {
-      // Heartbeats tell removed nodes that their removal is committed. The argument true would also
-      // announce that the group is idle and its heartbeats will pause.
+      // Heartbeats tell removed nodes that their removal is committed.
       heartbeats.send(/* quiesce= */ false);
     }
     if (leaderRemoved) {

@@ -27,8 +27,9 @@ import org.jspecify.annotations.Nullable;
  *       election.
  * </ul>
  *
- * <p><b>The first election</b> of a group needs the votes of all voters, since an empty log may
- * belong to a new replica or to one that lost its disk; see {@link ReplicaState#needsAllVotes}.
+ * <p><b>The first election</b> of a group needs the votes of all voters ({@link
+ * ReplicaState#needsAllVotes}). A replica that lost its disk looks like a new one, so a majority of
+ * such replicas could otherwise start the group afresh while another voter still has its log.
  * Later, a vote counts only if the membership records the voter's incarnation (a random id that
  * changes when a replica loses its data).
  *
@@ -151,8 +152,8 @@ final class Election {
     if (replica.role == Role.FOLLOWER
         && overdueNanos > replica.options.electionTimeoutMinNanos()
         && !timeoutExtended) {
-      // This process was paused, not the leader (hazard H28): handle the messages in the queue
-      // first.
+      // A tick this late means that this process was paused (hazard H28). The leader's heartbeats
+      // may be waiting in the queue, so handle them before campaigning.
       timeoutExtended = true;
       resetTimer(replica.options.heartbeatNanos());
       return;

@@ -195,9 +195,9 @@ final class EntryLog {
   }
 
   /**
-   * Removes entries from memory that are applied and were sent to all followers. In a full cache
-   * every entry would outlive a garbage collection, and copying the entries makes GC pauses ten
-   * times as long.
+   * Removes entries from memory that are applied and were sent to all followers. If entries stayed
+   * until the cache is full, each would live long enough for the garbage collector to copy it,
+   * which makes GC pauses ten times as long.
    */
   void evictApplied(long appliedIndex, List<Progress> followers) {
     long evictUpTo = Math.min(appliedIndex, durableIndex);

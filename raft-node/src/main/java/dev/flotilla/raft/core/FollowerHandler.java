@@ -177,10 +177,10 @@ final class FollowerHandler {
   }
 
   /**
-   * Handles a heartbeat of the current term. The heartbeat's commit index is within what the
-   * addressed replica acknowledged in this term. If that was another incarnation of this node
-   * (hazard H50), the commit index is ignored: our log may be shorter, or hold the tail of a
-   * deposed leader.
+   * Handles a heartbeat of the current term. The leader caps the heartbeat's commit index at the
+   * last entry that the addressed replica has acknowledged in this term, so no log comparison is
+   * needed. If the addressed replica is another incarnation of this node (hazard H50), the commit
+   * index is ignored: our log may be shorter, or hold the tail of a deposed leader.
    */
   void onHeartbeat(Heartbeat heartbeat, long incarnation) {
     if (!follow(heartbeat.from(), incarnation)) {
@@ -197,8 +197,9 @@ final class FollowerHandler {
   }
 
   /**
-   * Sends the current term to a leader of an earlier term, so that it steps down. Without a reply
-   * that leader would keep waiting, and so would this replica if no other can lead (hazard H15).
+   * Sends the current term to a leader of an earlier term, so that it steps down. Without a reply,
+   * that leader would stay in its term, and this replica would keep ignoring its messages (hazard
+   * H15).
    *
    * <p>A leader numbers its heartbeat broadcasts (rounds) within each term, and confirms ReadIndex
    * reads by the replies. This reply carries no heartbeat round number and no log position of the

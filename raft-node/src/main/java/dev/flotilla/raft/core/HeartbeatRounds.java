@@ -6,18 +6,20 @@ import java.util.function.IntToLongFunction;
  * Sends a leader's heartbeats and tracks their acknowledgements. A round is one heartbeat to every
  * follower. The leader numbers the rounds in ascending order within its term, and a reply carries
  * the number of its round. So a reply proves leadership at some moment after that round was sent,
- * and confirms no read that arrived later (hazards H2, H3 in docs/internals/hazards.md).
+ * and confirms only reads that arrived before the round was sent (hazards H2, H3 in
+ * docs/internals/hazards.md).
  *
  * <p>This class also implements check-quorum (Raft thesis §6.2): a leader without replies from a
- * quorum for {@code electionTimeoutMax} steps down and stops sending (hazard H16). It waits for the
- * maximum because no follower waits longer; stepping down earlier would only cost availability.
+ * quorum for {@code electionTimeoutMax} steps down and stops sending (hazard H16). By then every
+ * follower that lost contact has timed out. Stepping down earlier would only cost availability.
  *
  * <p><b>After a process pause</b> longer than the minimum election timeout (hazard H28), the
  * replies in the leader's queue are stale. The leader does not step down immediately: its followers
- * may still follow it, and a mere garbage collection would cost an election. It starts a new round,
- * resets the followers' last contact times, and has one election timeout to receive replies to that
- * round or a later one. This is safe: commits and ReadIndex reads need the replies of a quorum
- * anyway, and the leader's read lease has expired.
+ * may still follow it, and a mere garbage collection would cost an election. The leader starts a
+ * new round, resets the followers' last contact times, and has one election timeout to receive
+ * replies to that round or a later one. This is safe even if another leader has been elected:
+ * commits and ReadIndex reads need the replies of a quorum anyway, and the read lease has expired
+ * during the pause.
  */
 final class HeartbeatRounds {
   /** The round number of a reply that acknowledges no round. */

@@ -51,8 +51,8 @@ public sealed interface Input {
 
   /**
    * The last {@link Effect.PersistHardState} emitted before the node's fsync is on disk. Only then
-   * does a candidate's vote for itself count (hazard H11). A sole voter depends on this input,
-   * because it gets no vote reply that would imply it.
+   * does a candidate's vote for itself count (hazard H11). Vote requests are sent after that fsync,
+   * so a vote reply proves the same. A sole voter gets no replies, and depends on this input.
    */
   record HardStateDurable(HardState hardState) implements Input {}
 

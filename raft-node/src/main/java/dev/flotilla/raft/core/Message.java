@@ -16,9 +16,9 @@ public sealed interface Message {
 
   /**
    * Returns whether this message is a pulse: a heartbeat or heartbeat reply without a round number
-   * (see {@link Heartbeat}). A pulse only shows that its sender is alive. Numbered heartbeats also
-   * confirm reads and reveal lost messages, but a pulse does neither, so it may overtake other
-   * messages.
+   * (see {@link Heartbeat}). A numbered heartbeat confirms reads, and must stay in order, because
+   * its reply implies that earlier unanswered messages were lost. A pulse only shows that its
+   * sender is alive, so it may overtake other messages.
    */
   default boolean isPulse() {
     return (this instanceof Heartbeat heartbeat && heartbeat.round == HeartbeatRounds.NO_ROUND)

@@ -70,8 +70,9 @@ final class ProgressTracker {
         new Progress(
             node, incarnation, replica.log.lastIndex() + 1, replica.options, replica.nowNanos);
     progress.inflights.setRoundTrip(replica.rttNanos.applyAsLong(node));
-    // Until the follower replies, assume that it may lack any entry of the log. Compaction may
-    // retain the entries above the pinned index for the follower.
+    // Log compaction may temporarily spare the entries above pinnedIndex, so that the follower can
+    // catch up without a snapshot. Start with the whole log, because the follower has not yet
+    // reported which entries it has.
     progress.pinnedIndex = replica.log.base().index();
     return progress;
   }
@@ -115,8 +116,10 @@ final class ProgressTracker {
   }
 
   /**
-   * Returns the time at which the last round that a node acknowledged was <em>sent</em> (hazard H4
-   * in docs/internals/hazards.md), or the current time for the leader itself.
+   * Returns the time at which the last round that a node acknowledged was <em>sent</em>, or the
+   * current time for the leader itself. The leader's lease counts from this time. Counted from the
+   * reply's arrival, the lease could outlast the follower's election timeout (hazard H4 in
+   * docs/internals/hazards.md).
    */
   long ackedRoundSentOf(int node) {
     if (node == replica.self) {

@@ -118,9 +118,10 @@ final class Quiescence {
   }
 
   /**
-   * Returns the time at which the follower with the oldest contact counts as unresponsive. The
-   * interval is shorter than an election timeout, because a leader that handles no input for that
-   * long concludes that its process has stalled, as in a long garbage collection (hazard H28).
+   * Returns the time at which the follower with the oldest contact counts as unresponsive, and
+   * heartbeats resume. The interval is shorter than an election timeout. If no keep-alive arrived
+   * and the leader slept for a whole timeout, it would mistake that gap between its inputs for a
+   * stall of its own process, such as a long garbage collection (hazard H28).
    */
   private long contactDeadlineNanos() {
     long oldest = replica.nowNanos;

@@ -52,7 +52,8 @@ final class Quorum {
 
   /**
    * Returns whether all voters agree. Unlike in standard Raft, a new group's first election must be
-   * unanimous, because a voter with an empty log may have lost its disk rather than be new.
+   * unanimous. Otherwise a majority of voters that have lost their disks could take the group for
+   * new, and elect a leader with an empty log although another voter still has the data.
    */
   boolean allMatch(IntPredicate agrees) {
     return count(incoming, agrees) == incoming.length && count(outgoing, agrees) == outgoing.length;

@@ -363,8 +363,8 @@ public final class RaftCore {
   }
 
   /**
-   * Handles an implausibly high term from a member by adding {@link #MAX_TERM_STEP} to ours. Forged
-   * messages may have raised the group's term, and this replica must be able to catch up.
+   * Adds {@link #MAX_TERM_STEP} to our term if a member's is implausibly high. Ignoring that term
+   * would strand this replica if forged messages have raised the rest of the group to it.
    */
   private void raiseTermCapped(Message message, boolean known) {
     boolean ignored = message instanceof VoteRequest request && election.ignores(request);
@@ -390,8 +390,8 @@ public final class RaftCore {
 
   /**
    * Returns whether to process a reply, which must not be of an earlier term (hazard H18). A later
-   * term makes this replica a follower, unless the sender is not a member: a removed replica may
-   * have raised its term while disconnected, and no member follows it (hazard H49).
+   * term makes this replica a follower only if the sender is a member. Otherwise a removed replica
+   * that raised its term while disconnected could depose the leader (hazard H49).
    */
   private boolean admitsReply(Message reply, boolean known) {
     if (reply.term() > replica.term()) {
@@ -470,7 +470,7 @@ public final class RaftCore {
     public void toPreCandidate() {
       election.endCampaign();
       replica.role = Role.PRE_CANDIDATE;
-      replica.leader = 0; // or this replica would refuse others' pre-votes (hazard H15)
+      replica.leader = 0; // a replica with a leader refuses others' pre-votes (hazard H15)
     }
 
     @Override

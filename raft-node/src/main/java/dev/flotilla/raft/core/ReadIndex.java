@@ -96,7 +96,8 @@ final class ReadIndex {
 
   /**
    * Returns the end of the lease for reads, or {@link Progress#NEVER} if there is none. A leader
-   * that has sent TimeoutNow forfeits its lease for the rest of the term.
+   * that has sent TimeoutNow forfeits its lease for the rest of the term, because that message can
+   * get another leader elected however late it arrives.
    */
   long leaseEndNanos() {
     boolean leased =
@@ -112,7 +113,6 @@ final class ReadIndex {
    * committed.
    */
   void startRound() {
-    // False means that the round does not announce a pause of heartbeats, as an idle group's would.
     rounds.send(/* quiesce= */ false);
     if (nextBatch.count > 0 && replica.committedInTerm()) {
       nextBatch.round = rounds.current();

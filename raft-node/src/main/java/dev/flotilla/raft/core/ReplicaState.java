@@ -103,10 +103,10 @@ final class ReplicaState {
    *
    * <p>The voter must also be this incarnation (hazard H50): the latest membership that contains
    * the node has registered it, or no member is registered yet. In a membership not known to be
-   * committed, the outgoing voters of a joint configuration do not count: the node may be among
-   * them because of its earlier incarnation; a joint change demotes a voter that has lost its data
-   * to a learner (see {@link MembershipReconciler}). Any other outgoing voter still qualifies, as a
-   * voter of the previous membership.
+   * committed, the outgoing voters of a joint configuration do not count: the change may be the one
+   * that demotes this node to a learner after a data loss (see {@link MembershipReconciler}), in
+   * which case the outgoing voter is its earlier incarnation. Any other outgoing voter still
+   * qualifies, as a voter of the previous membership.
    *
    * <p>A replica that was notified of its removal may not campaign either.
    */
@@ -142,9 +142,10 @@ final class ReplicaState {
    * H49). The report stays true, but a later membership in the log may have added the node again,
    * and then takes precedence.
    *
-   * <p>The group does not need such a replica as its leader. Either its log lacks a committed
-   * entry, so that it could not win; or it holds everything committed up to the removal, and so
-   * does a quorum without it. It still votes: the candidate decides whether the vote counts.
+   * <p>The group does not need such a replica as its leader. If the replica's log lacks a committed
+   * entry, it could not win. Otherwise, a quorum of the remaining voters also holds everything up
+   * to the removal, so one of them can lead. The removed replica still votes: the candidate decides
+   * whether the vote counts.
    */
   boolean isRemovalReported() {
     return reportedRemovalIndex != 0 && reportedRemovalIndex >= memberships.effectiveIndex();
@@ -195,9 +196,10 @@ final class ReplicaState {
   }
 
   /**
-   * Returns whether a leader accepts a node's replica as the member. An unregistered one is
-   * accepted: its acknowledgements count, its vote does not. So every quorum that elects a leader
-   * shares a registered replica with every quorum that commits.
+   * Returns whether a leader accepts a node's replica as the member. An unregistered replica is
+   * accepted, so its acknowledgements count, although it could lose its data unnoticed. This is
+   * safe because its vote does not count (see {@link #voteCounts}): the replica that an electing
+   * quorum shares with a committing quorum is always a registered one.
    */
   boolean acceptsIncarnation(int node, long incarnation) {
     Membership membership = memberships.lastContaining(node, commitment.index());

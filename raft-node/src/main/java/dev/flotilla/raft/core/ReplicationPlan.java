@@ -12,9 +12,9 @@ package dev.flotilla.raft.core;
  * most {@link #PIN_NANOS} longer than the transfer may take: a slow follower must not fill the
  * leader's disk (hazard H53).
  *
- * <p>A snapshot costs far more than the log if the state is large or the follower is in another
- * data centre. The log then retains all entries that a follower lacks, however slow or unresponsive
- * it is, until the node reports that it has no space.
+ * <p>Sending a snapshot costs far more than sending entries if the state is large or the follower
+ * is in another data centre. In these cases the log retains all entries that the follower lacks,
+ * however slow or unresponsive the follower is, until the leader's node runs out of space for them.
  */
 final class ReplicationPlan {
   static final long PIN_NANOS = 60_000_000_000L;

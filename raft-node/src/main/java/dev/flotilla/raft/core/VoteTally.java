@@ -17,8 +17,9 @@ final class VoteTally {
   private final Quorum quorum;
 
   /**
-   * Whether the vote must be unanimous, as in a new group's first election. A majority with empty
-   * logs could otherwise consist of voters that have lost their disks.
+   * Whether the vote must be unanimous, as in a new group's first election. Voters that have lost
+   * their disks look like those of a new group. A majority of them could otherwise elect a leader
+   * with an empty log, although another voter still has the group's data.
    */
   private final boolean requiresAllVoters;
 

@@ -8,7 +8,6 @@ public final class NoSpaceException extends StateStorageException {
   private static final long serialVersionUID = 1L;
 
   public NoSpaceException(String message, Throwable cause) {
-    // False means that the stored data is not damaged.
     super(message, /* damage= */ false, cause);
   }
 }

@@ -50,10 +50,10 @@ public interface StateMachine extends AutoCloseable {
   }
 
   /**
-   * Answers a roll call from the leader's current state. A roll call is a ReadIndex-style quorum
-   * check that a caching client runs itself, to confirm the leader and learn which of its cached
-   * keys have changed. No quorum has confirmed the leadership or the leader's time yet; the client
-   * confirms the leadership. A malformed request gets an error result.
+   * Answers a roll call, in which a caching client asks the leader which keys have changed. Unlike
+   * for a linearizable query, the node has not confirmed its leadership or its time with a quorum.
+   * The client confirms the leadership itself, by asking a majority of the voters for their terms.
+   * A malformed request gets an error result.
    */
   default byte[] rollCall(byte[] request) {
     return new byte[0];

@@ -209,9 +209,12 @@ final class BatchWriter {
   }
 
   /**
-   * Writes and syncs everything buffered. Until the first sync, all records go into one batch,
-   * however large. Recovery uses that batch to rewrite the records of the last sync before the
-   * restart, which may exist only in the kernel's cache, and must replace them atomically.
+   * Writes and syncs everything buffered.
+   *
+   * <p>Until this writer's first sync, all records go into one batch, however large. At startup,
+   * recovery {@linkplain #copy copies} the records of the previous process's last sync, because
+   * they may exist only in the kernel's cache. The copies replace the originals, so a crash must
+   * leave either all of the copies or none.
    */
   void sync() throws IOException {
     if (buffer.position() > LogFormat.BATCH_HEADER_BYTES) {

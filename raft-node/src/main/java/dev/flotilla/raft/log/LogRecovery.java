@@ -165,8 +165,8 @@ final class LogRecovery {
       SegmentScanner scanner = scanners.get(at);
       Batch first = scanner.batchAt(LogFormat.SEGMENT_HEADER_BYTES);
       if (first == null) {
-        // This is the oldest segment: the loop continues only with segments that begin with a
-        // batch.
+        // Only the oldest segment can get here, because nextWithBatches() skips any later segment
+        // that does not begin with a batch.
         discardIfNewOrFail(scanner.segment(), next);
         return;
       }

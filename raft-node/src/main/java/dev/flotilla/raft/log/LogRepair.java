@@ -327,7 +327,8 @@ public final class LogRepair implements AutoCloseable {
       boolean damageNotLocated =
           runs.size() == 1 && damaged.isEmpty() && validHeaders.size() == scanners.size();
       if (damageNotLocated && validHeaders.contains(0)) {
-        // The damage cannot be located, so no group counts as intact.
+        // The log was refused as damaged, yet this scan has found no gap. Any group may be
+        // affected, so none counts as intact.
         damaged.putAll(intact);
         intact.clear();
       }

@@ -68,7 +68,8 @@ final class Segment {
   /**
    * Returns how to write the zeros: in page-sized writes if this segment's batches are small on
    * average, and otherwise in large ones. Linux may cache a file in units as large as the writes
-   * that created them, and each sync processes a whole unit.
+   * that created them, and each sync processes a whole unit. Large writes of zeros are cheaper, but
+   * would thus slow down the sync of every small batch.
    */
   ZeroFill zeroFill() {
     return ZeroFill.forBatchesOf(appendedBytes / Math.max(1, appendedBatches));

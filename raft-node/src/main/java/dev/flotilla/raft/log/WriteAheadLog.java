@@ -112,9 +112,9 @@ public final class WriteAheadLog implements AutoCloseable {
           new BatchWriter(
               options, active, recovery.nextBatch(), recovery.previousCrc(), reservedSpace);
       writer.startSegment(active, replay.groups().values());
-      // If the previous process died during its last sync, those records may exist only in the
-      // kernel's cache. So they are moved to the new segment, and their old copy is dropped once
-      // that is synced.
+      // If the previous process died during its last sync, the records of that sync may exist only
+      // in the kernel's cache. They are therefore copied to the new segment, and the originals are
+      // dropped once the new segment is synced.
       replay.moveTo(active, writer, recovery.lastSyncRecords());
       // Throws if a group needs an entry that recovery did not find.
       replay.finish(directory);
@@ -242,9 +242,10 @@ public final class WriteAheadLog implements AutoCloseable {
   }
 
   /**
-   * Returns whether no batch has been written since the last sync. Each batch records which earlier
-   * ones were synced, so recovery then has no proof that the sync completed, and would mistake
-   * damage to its batches for a torn write. {@link #seal()} or the next sync provides the proof.
+   * Returns whether no batch has been written since the last sync. Only a later batch proves to
+   * recovery that a sync completed, because each batch records which earlier ones were synced.
+   * Without that proof, recovery would mistake damage to the last sync's batches for a torn write,
+   * and truncate them. {@link #seal()} or the next sync provides the proof.
    */
   public boolean isUnsealed() {
     return failure == null && !writer.isDirty() && !writer.isSealed();

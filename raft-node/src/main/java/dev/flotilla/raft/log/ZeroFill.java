@@ -11,9 +11,9 @@ import java.nio.ByteBuffer;
  */
 enum ZeroFill {
   /**
-   * Page-sized writes, for space that small syncs will overwrite. Linux may cache a file in units
-   * as large as the writes that created them. Each sync then processes a whole unit, and accounts
-   * it as written.
+   * Page-sized writes, for space that will be overwritten and synced in small pieces. Linux may
+   * cache a file in units as large as the writes that created them. After large writes of zeros,
+   * syncing a few bytes would process a whole large unit, and account all of it as written.
    */
   PAGES(4 << 10),
 

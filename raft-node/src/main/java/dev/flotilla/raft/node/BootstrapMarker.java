@@ -7,7 +7,8 @@ import java.io.IOException;
 /**
  * The marker file {@value #NAME} in a node's data directory, which lets the bootstrap of a new
  * cluster survive a crash. The file exists from the bootstrap request until the first replicas are
- * created. A node that loses its disk also loses the marker, so it cannot bootstrap a group twice.
+ * created. A node that restarts and finds the marker finishes the bootstrap. A node that has lost
+ * its disk finds none, and so does not create a second, empty copy of an existing group.
  */
 public final class BootstrapMarker {
   private static final String NAME = "BOOTSTRAP";

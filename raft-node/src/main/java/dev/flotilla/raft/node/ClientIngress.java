@@ -21,8 +21,9 @@ import java.util.function.Consumer;
 /**
  * Accepts client requests on the transport's threads and queues them for the node's event loop.
  * Requests that are malformed, too large, for a group not hosted here, or beyond the {@link
- * InflightLimit} are refused without involving the event loop. A roll call (a client's own
- * ReadIndex-style quorum check) also bypasses the event loop.
+ * InflightLimit} are refused without involving the event loop. A roll call, with which a balancer
+ * asks a replica for its term or its changed keys in order to validate a read cache, goes directly
+ * to the group's handler.
  */
 final class ClientIngress {
   private static final long NANOS_PER_MILLI = 1_000_000L;

@@ -72,8 +72,9 @@ sealed interface LoopEvent {
    *
    * @param stateOnly whether to copy only the state machine's checkpoint, without the later log
    *     entries
-   * @param stopIfEqualTo an earlier copy. If the replica still equals it, the new copy is kept and
-   *     the replica deleted
+   * @param stopIfEqualTo null for a temporary copy. Otherwise an earlier copy: if the replica is
+   *     unchanged since then, it is copied permanently and deleted, and if it has changed, the
+   *     request fails
    */
   record CopyRequested(
       int group,

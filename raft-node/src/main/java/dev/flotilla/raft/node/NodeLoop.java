@@ -164,8 +164,7 @@ public final class NodeLoop {
       sendKeepAlives();
       syncAndSend();
       sealIfIdle();
-      // The awaited nodes are about to be added to a group, whose leader first waits for a
-      // connection to them.
+      // The awaited nodes are the prospective members that are not connected to this node yet.
       peerSet.refresh(
           replicas.values(), activeReplicas, membershipChanges.awaitedNodes(), context.nowNanos);
       activeReplicas.forEach(replica -> {
@@ -407,15 +406,15 @@ public final class NodeLoop {
       quiet = wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
       writtenAtQuietCheck = wal.writtenBytes();
       if (quiet) {
-        // Compact past any snapshot left from an earlier transfer, so that its files can be
-        // deleted.
+        // A snapshot left from an earlier transfer can be deleted only once the log is compacted
+        // past it.
         replicas.values().forEach(replica -> replica.compaction.startIfSnapshotIsStale());
       }
     }
     quiet &= wal.writtenBytes() - writtenAtQuietCheck < segmentBytes() / QUIET_DIVISOR;
-    // Without writes no group reaches its compaction threshold, so a quiet node would keep its
-    // files forever. Compaction normally keeps the entries that a backup has yet to archive, but
-    // gives them up if the log exceeds maxWalBytes.
+    // A group normally compacts its log only after enough writes, so a quiet node would keep its
+    // old segments forever. Its limit is therefore two segments. Compaction normally keeps the
+    // entries that a backup has yet to archive, but gives them up if the log exceeds maxWalBytes.
     long limit = context.options.limits().maxWalBytes();
     long size = wal.sizeBytes();
     if (size <= (quiet ? Math.min(limit, 2 * segmentBytes()) : limit)) {

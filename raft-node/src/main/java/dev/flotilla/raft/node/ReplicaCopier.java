@@ -97,8 +97,9 @@ final class ReplicaCopier {
 
   private void begin() {
     long incarnation = replica.directory.identity().incarnation();
-    // A recovery first takes a temporary copy of a replica. A second request names that copy, and
-    // asks to delete the replica if it is unchanged since, keeping a new copy permanently.
+    // A recovery makes two requests. The first takes a temporary copy. The second passes that copy
+    // as stopIfEqualTo: if the replica is unchanged since, a permanent copy is taken and the
+    // replica is deleted.
     @Nullable ReplicaCopy earlierCopy = request.stopIfEqualTo();
     if (earlierCopy != null
         && (earlierCopy.getIncarnation() != incarnation

@@ -86,7 +86,8 @@ final class ReplicaSet {
 
   /**
    * The groups whose deletion may be unfinished. The deletion must be finished before such a group
-   * is reopened, or the next startup would delete the new replica.
+   * is reopened. Otherwise the next startup would find the deletion's marker file, and delete the
+   * new replica.
    */
   private final Set<Integer> partlyDeleted = new TreeSet<>();
 
@@ -114,8 +115,8 @@ final class ReplicaSet {
   void add(RecoveredReplica replica) {
     ReplicaSpec spec = replica.spec();
     int group = spec.group();
-    // Create the replica before handing the state machine to the applier, because the constructor
-    // reads the state machine's position.
+    // The constructor reads from the state machine, so it must run before the state machine is
+    // handed to the applier's thread.
     Replica opened = new Replica(context, replica);
     // The event loop visits only the replicas that have work (activeReplicas), and must learn of
     // this one.
@@ -138,7 +139,7 @@ final class ReplicaSet {
             replica.stateMachine().machine::acceptsLarge,
             // The group's share of the node's limit on requests in flight.
             replica.inflight(),
-            // A roll call is a ReadIndex-style quorum check that a client performs itself.
+            // Answers the requests (roll calls) with which balancers validate their read caches.
             opened.rollCalls::answer));
   }
 
@@ -209,8 +210,9 @@ final class ReplicaSet {
         opening::prepare,
         () -> {
           RecoveredReplica replica = opening.finish();
-          // Start the replica only once the WAL durably contains the group. A stored vote without a
-          // log would look like data loss after a crash.
+          // Start the replica only once the WAL durably contains the group. Otherwise the replica
+          // could store a vote in its directory and crash, and the restart would find a vote
+          // without a log, and conclude that the log was lost.
           whenDurable.add(() -> {
             finishSeed(group);
             openings.remove(group);

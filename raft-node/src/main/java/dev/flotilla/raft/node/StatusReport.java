@@ -99,16 +99,16 @@ final class StatusReport {
             // Why the state machine cannot serve clients, or empty if it can.
             .setOutOfService(replica.outOfServiceReason().orElse(""))
             // Each group replicates a wall clock through its log, which can get ahead of the
-            // voters' system clocks. The clock is read through replica.cuts, which otherwise takes
-            // part in cuts: the consistent sets of log positions, one per group, that backups
-            // record.
+            // voters' system clocks. replica.cuts, which records log positions for backups, exposes
+            // that clock.
             .setTimeAheadMillis(replica.cuts.timeAheadMillis())
             .setKeys(replica.stateSize().keys())
             .setStateBytes(replica.stateSize().bytes());
     // The locks and decision records of unfinished two-phase commits.
     StateMachine.Unfinished unfinished = replica.unfinishedTransactions();
     status.setLocks(unfinished.locks()).setDecisions(unfinished.decisions());
-    // A follower may still have a lock that its leader has resolved long ago.
+    // Only the leader reports a lock's age, because a lagging follower may still have a lock that
+    // was resolved long ago.
     if (unfinished.lockedSinceMillis() > 0 && status.getRole() == Role.ROLE_LEADER) {
       status.setOldestLockMillis(
           Math.max(0, replica.cuts.groupMillis() - unfinished.lockedSinceMillis()));

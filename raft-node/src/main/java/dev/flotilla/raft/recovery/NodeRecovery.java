@@ -240,7 +240,8 @@ public final class NodeRecovery {
       this.spec = spec;
       this.wal = wal;
       this.inWal = wal.group(spec.group()).isPresent();
-      // A random stream of the same name would repeat the incarnation of a deleted replica.
+      // With a fixed seed, random streams of the same name yield the same numbers. Without the
+      // suffix, a replica that is deleted and created again would get its old incarnation.
       String suffix = "/" + ++openCount;
       RandomStreams random = name -> env.random().stream(name + suffix);
       this.walRecovery = new WalRecovery(options, env.disk(), random, owner, List.of(spec));

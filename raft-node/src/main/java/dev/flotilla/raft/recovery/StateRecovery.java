@@ -70,8 +70,9 @@ final class StateRecovery {
   }
 
   /**
-   * Installs the newest intact snapshot that the log continues from, if any. A newer one may have
-   * arrived without the log being reset to it.
+   * Installs the newest intact snapshot that the log continues from, if any. That need not be the
+   * newest stored one, because the node may have crashed after receiving a snapshot but before
+   * resetting the log to it.
    */
   private void install(StateMachine machine) throws IOException {
     for (StoredSnapshot snapshot : snapshots.newestFirst()) {

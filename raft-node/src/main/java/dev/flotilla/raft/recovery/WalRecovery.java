@@ -164,7 +164,8 @@ final class WalRecovery {
       throw new ReplicaDamagedException(
           name(group) + ": both copies of its term and vote are missing");
     }
-    // A joining replica may have been a member before and lost its directory.
+    // A joining replica is created as rejoining, because it may have been a member before, and have
+    // lost its votes and entries along with its directory.
     ReplicaDirectory directory = create(group, HardState.INITIAL, spec.bootstrap().isEmpty());
     directories.put(group, directory);
     return directory;
@@ -297,8 +298,9 @@ final class WalRecovery {
       }
       wal.create(group, seed.get());
     } else if (!inWal) {
-      // A term or vote without a log means lost data. That requires a new incarnation, unless the
-      // replica has just got one and has not used it yet.
+      // A term or vote without a log means that the replica has lost entries that it may have
+      // acknowledged. The replica then needs a new incarnation, unless it has just got one, under
+      // which it has neither voted nor acknowledged anything.
       boolean hasHardState = !directory.hardState().equals(HardState.INITIAL);
       if (hasHardState && !directory.hasFreshRejoinIdentity()) {
         renewIncarnations(

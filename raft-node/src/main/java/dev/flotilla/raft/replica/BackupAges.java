@@ -48,9 +48,10 @@ record BackupAges(
   }
 
   /**
-   * Orders targets so that the last one represents the cluster in the status. An overdue target
-   * ranks highest. Next comes a continuous target, because the age of individual backups would look
-   * like an outage of the service. A target without an age limit ranks lowest.
+   * Orders targets so that the last one supplies the cluster's backup age in the status. An overdue
+   * target ranks highest. Next comes a continuous target: individual backups are normally much
+   * older, and showing their age would suggest that the backup service is down. A target without an
+   * age limit ranks lowest.
    */
   private static final Comparator<EvaluatedTarget> WORST_LAST =
       Comparator.comparing((EvaluatedTarget each) -> each.status.getLate())
@@ -134,8 +135,9 @@ record BackupAges(
 
   /**
    * Returns the age of a restore point. If the group's clock was ahead of the nodes' wall clocks,
-   * this node's wall clock is consulted too, because the group's clock then runs slowly to let them
-   * catch up, and stands still while the group is down.
+   * it understates the age: it runs slowly to let them catch up, and stands still while the group
+   * is down. The age is then also computed from this node's wall clock, and the greater one is
+   * used.
    *
    * @param aheadMillis how far the group's clock was ahead when the restore point was recorded
    */

@@ -37,9 +37,9 @@ import org.jspecify.annotations.Nullable;
  * </ul>
  *
  * <p>Each entry and read gets a time from the group's replicated wall clock ({@link LeaderClock}),
- * which decides which keys have expired. A quorum must have seen a read's time, so that no later
- * leader uses an earlier one. A roll call (a client's own ReadIndex-style quorum check) never
- * reaches this class.
+ * which decides which keys have expired. A quorum must have seen a read's time, or a later leader
+ * could use an earlier time, and an expired key would reappear. A {@code ROLL_CALL} (a request by
+ * which a balancer validates its read cache) never reaches this class.
  */
 final class ClientRequests {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -244,15 +244,16 @@ final class ClientRequests {
 
   private void read(List<ClientCall> calls, boolean lease, Consumer<Input> step) {
     long id = nextId();
-    // Read the time before the ReadIndex round starts, because its heartbeats carry a time at least
-    // as late to the quorum.
+    // Take the time before the ReadIndex round starts. The round's heartbeats then carry that time
+    // or a later one, so a quorum has seen it when the read is answered.
     reads.add(id, calls, lease ? leaseMillis() : leaderClock.millis());
     step.accept(new Input.Read(id, lease));
   }
 
   /**
-   * Returns the time to use for a lease read, which a quorum must certainly have seen. The
-   * heartbeat round behind a valid lease is less than an election timeout old. The result is never
+   * Returns the time to use for a lease read. Such a read sends no heartbeats, so it needs a time
+   * that earlier ones have already carried to a quorum. The heartbeats behind a valid lease are
+   * less than an election timeout old, so the time two timeouts ago is safe. The result is never
    * before the time of an answered read.
    */
   private long leaseMillis() {

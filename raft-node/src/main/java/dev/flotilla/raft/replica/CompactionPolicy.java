@@ -5,14 +5,14 @@ import dev.flotilla.raft.log.GroupLog;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides when to compact one group's log, and up to which entry. The limits in bytes and entries
- * (hazard H53 in docs/internals/hazards.md) also apply to followers, because their disks fill as
- * well (hazard H52).
+ * Decides when to compact one group's log, and up to which entry. Every replica, whether leader or
+ * follower, compacts once it has applied a configured number of bytes or entries, so that its disk
+ * does not fill (hazards H52 and H53 in docs/internals/hazards.md).
  *
  * <p>First the state machine is flushed. Then the log is compacted up to the flushed position,
  * minus a reserve for slow followers, but not past an entry that a backup agent (a process that
- * archives the log) still needs. The size limit of the write-ahead log that the node's groups share
- * overrides that; see {@link #dropRetention}.
+ * archives the log) still needs. If the write-ahead log that the node's groups share exceeds its
+ * size limit, even those entries may be dropped; see {@link #dropRetention}.
  */
 final class CompactionPolicy {
   private static final long RETRY_NANOS = 1_000_000_000L;

@@ -31,8 +31,8 @@ public final class DiskSpaceMonitor {
 
   /**
    * The multiple of the reserve below which free space counts as low. A leader whose disk is full
-   * transfers its leadership, but not to a node that is low on space. The hysteresis prevents
-   * flapping.
+   * transfers its leadership, but not to a node that is low on space. That node would soon be full
+   * too, and would pass the leadership on again.
    */
   private static final int LOW_FACTOR = 2;
 
@@ -152,7 +152,8 @@ public final class DiskSpaceMonitor {
           usable < FAST_POLL_FACTOR * reserveBytes ? SHORT_INTERVAL_NANOS : INTERVAL_NANOS;
       metrics.diskFull.set(full);
     } catch (IOException e) {
-      // A failed measurement changes nothing: if the disk is broken, the log fails.
+      // Keep the previous values. If the disk is broken, the next write to the Raft log detects
+      // that.
       log.warn("{}: free space on disk unknown", node, e);
     }
   }

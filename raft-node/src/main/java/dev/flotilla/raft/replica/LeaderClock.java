@@ -11,10 +11,12 @@ import java.util.function.LongSupplier;
  *
  * <ul>
  *   <li>The clock never goes back, and is never behind a reading of it that an entry, a heartbeat
- *       or a vote has carried. A quorum has seen a read's time before the read is answered, so a
- *       key that expired under one leader does not reappear under the next.
+ *       or a vote has carried. A quorum has seen a read's time before the read is answered, and the
+ *       next leader learns that time from their votes. So an expired key does not reappear under
+ *       the next leader.
  *   <li>A lag of more than a second, as after downtime, is corrected immediately, before a new
- *       leader timestamps its first command. So no key that is set afterwards expires early.
+ *       leader timestamps its first command. Otherwise a key's TTL would start from the lagging
+ *       time, and the later correction would expire the key early.
  *   <li>Other differences are slewed, by at most an eighth of the elapsed time.
  * </ul>
  */
@@ -95,7 +97,8 @@ final class LeaderClock {
    * reading, and keeps advancing while the node's event loop is idle.
    */
   long publishedMillis() {
-    // Read the offset first, so that nanoTime() is called after the update that set it.
+    // Read the offset first. Slewing may lower it concurrently, and a lowered offset plus an older
+    // nanoTime() could be earlier than a previous reading.
     long offset = offsetNanos;
     return (offset + clock.nanoTime()) / NANOS_PER_MILLI;
   }

@@ -43,8 +43,8 @@ public final class LogRetention {
         .allMatch(target -> target.getProgress().getSerializedSize() == 0)) {
       return Optional.empty();
     }
-    // replica.cuts takes the replica's part in cuts (one consistent log position per group, for a
-    // backup). Only its reading of the group's clock is used here.
+    // Read that group's clock from its local replica. The clock is exposed by replica.cuts, which
+    // handles cuts (the consistent log positions at which backups are taken).
     OptionalLong groupMillis =
         replicas.stream()
             .filter(replica -> replica.group == clockGroup && replica.leader() != 0)

@@ -211,10 +211,10 @@ final class MemberChange {
   }
 
   /**
-   * Waits for a connection to the new node, and fails the change after a timeout. The address in
-   * the request is unverified, so the group's data must not be sent there. Instead, either the new
-   * node dials this one, or this node dials an address that it knows from its configuration or the
-   * cluster's metadata.
+   * Waits for a connection to the new node, and fails the change after a timeout. If the node were
+   * added first, the group's data would be sent to the address in the request, which is unverified.
+   * Instead, either the new node dials this one, or this node dials an address that it knows from
+   * its configuration or the cluster's metadata.
    */
   private void awaitConnection() {
     connectionAwaited = true;

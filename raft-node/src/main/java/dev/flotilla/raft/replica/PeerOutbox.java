@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
  */
 public final class PeerOutbox {
   /**
-   * A batch is sent once it reaches this size, so that one more append keeps it below the message
-   * size limit.
+   * The size at which a batch is sent. The last append may take the batch beyond this size, but not
+   * beyond the transport's message size limit.
    */
   private static final int BATCH_BYTES = 1 << 20;
 
@@ -89,7 +89,8 @@ public final class PeerOutbox {
         (isImmediate ? immediate : afterDurable)
             .computeIfAbsent(message.to(), peer -> new Pending());
     pending.batch.addMessages(MessageCodec.encode(group, message, incarnation, groupMillis));
-    // Never send AFTER_DURABLE messages early. They are only replies and votes, which are small.
+    // A batch that waits for the log to be durable must not be sent early, whatever its size. Such
+    // a batch holds only replies and votes, which are small.
     if (isImmediate) {
       pending.bytes += sizeOf(message);
       if (pending.bytes >= BATCH_BYTES) {

@@ -255,8 +255,9 @@ public final class Replica implements Effects {
       return;
     }
     step(new Input.Receive(message, incarnation));
-    // The leader takes our reply as proof that we have seen its time, so adopt that time now.
-    // Ignore unknown nodes: a forged time could expire every key with a TTL.
+    // Adopt the sender's time before replying. The leader reports a key as expired only once a
+    // quorum has that time, so the key stays expired under the next leader. Ignore unknown nodes: a
+    // forged time could expire every key with a TTL.
     if (leader == message.from() || core.knows(message.from(), incarnation)) {
       leaderClock.advanceTo(groupMillis);
     }
@@ -374,9 +375,11 @@ public final class Replica implements Effects {
             wakeProposalId, leaderClock.millis(), CommandFrame.encodeInternal(command.get())));
   }
 
-  /** Waits for an applied entry of this term, as an old leader may have proposed the command. */
+  /** Returns whether this replica may now propose the state machine's scheduled command. */
   private boolean mayProposeScheduled() {
-    // Requests are delayed while a cut is taken.
+    // While a cut is taken, requests are delayed and the log must not grow. An earlier leader may
+    // already have proposed the command, so wait until its entries are applied, as they are once an
+    // entry of this term is.
     return isLeader() && !draining && !requests.isDelaying() && applyQueue.applied().term() == term;
   }
 
@@ -486,10 +489,7 @@ public final class Replica implements Effects {
 
   // ---------------------------------------------------------------- the rest of a pass
 
-  /**
-   * Writes term and vote to the replica's directory first, so that the log never has a newer copy
-   * (hazard H13).
-   */
+  /** Writes term and vote to the replica's directory, before the log's copy (hazard H13). */
   public void persistHardState() {
     if (writtenHardState != null) {
       try {

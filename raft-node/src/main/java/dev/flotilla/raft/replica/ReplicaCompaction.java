@@ -90,8 +90,9 @@ public final class ReplicaCompaction {
    * oldest segment from being deleted (hazard H53 in docs/internals/hazards.md).
    */
   public void startNow(boolean isOverLimit) {
-    // A forced compaction may still be waiting for a follower to receive a snapshot. Start another
-    // then only if disk space is low, or the limit has been exceeded since.
+    // An earlier forced compaction may still be waiting for a follower to receive a snapshot, and
+    // another one would wait too. The exceptions are that disk space is low, or that the shared log
+    // has since exceeded its size limit: onFlushed then stops retaining entries for the follower.
     boolean waitsForFollower =
         (wasOverLimit || !isOverLimit)
             && policy.isForcedCompactionPending(groupLog)
@@ -104,8 +105,8 @@ public final class ReplicaCompaction {
   }
 
   /**
-   * Compacts the log past a snapshot that is still on disk from an earlier transfer, so that the
-   * snapshot can be deleted. Its files may hold long-deleted data.
+   * Compacts the log past a snapshot that is still on disk from an earlier transfer. The snapshot's
+   * files may hold long-deleted data, but are kept as long as the log continues from the snapshot.
    */
   public void startIfSnapshotIsStale() {
     long applied = applyQueue.applied().index();

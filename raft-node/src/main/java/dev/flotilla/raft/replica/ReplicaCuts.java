@@ -13,14 +13,15 @@ import java.util.concurrent.CompletableFuture;
 /**
  * A leader's part in taking a consistent cut for a backup: one log position per group, at which all
  * logs ended at a common instant. The node that coordinates the cut first has every leader
- * {@linkplain #hold hold} (delay) new writes and report its log end, and then has it confirm that
- * position and release the writes. Confined to the node's event loop thread.
+ * {@linkplain #hold hold} (delay) new writes and report its log end, and then has every leader
+ * confirm that position and release the writes. Confined to the node's event loop thread.
  *
  * <p>A position is confirmed if the log ended there from the hold to the release, the replica still
  * led in the same term after the release, and the entry is committed. So at any instant between
  * hold and release, every write that had been acknowledged or read is at or before the position,
- * and no later write is. The proof needs no clock. The hold only makes it likely that the log does
- * not grow: a leader whose hold timed out still confirms if it has had nothing to propose.
+ * and no later write is. This guarantee rests on the confirmation alone, and not on timing. The
+ * hold only makes a confirmation likely: if the hold times out and the log grows, the position is
+ * refused, and if the log does not grow, the position is still confirmed.
  */
 public final class ReplicaCuts {
   private static final long CONFIRM_TIMEOUT_NANOS = 3_000_000_000L;
@@ -122,8 +123,8 @@ public final class ReplicaCuts {
     if (logEnd().getIndex() != end.getIndex()) {
       return refusal(end, Verdict.VERDICT_LOG_GREW);
     }
-    // Read the time before the round, whose heartbeats carry it to a quorum, so that no later
-    // leader's clock is behind it.
+    // The group's time may become the cut's timestamp. Read it before the ReadIndex round, whose
+    // heartbeats carry the time to a quorum. No later leader's clock is then behind that timestamp.
     Confirmation.Builder confirmed =
         verdict(end, Verdict.VERDICT_CONFIRMED).setGroupMillis(groupMillis());
     // The checksum of the state machine's contents, once the log is applied up to the position.
@@ -131,7 +132,6 @@ public final class ReplicaCuts {
     PendingConfirmation round =
         new PendingConfirmation(end, requests.nextId(), context.nowNanos + CONFIRM_TIMEOUT_NANOS);
     pending.add(round);
-    // The argument false forbids a lease read, so a quorum must respond.
     replica.step(new Input.Read(round.readId, /* lease= */ false));
     return round.done.thenCompose(succeeded -> {
       if (!succeeded) {

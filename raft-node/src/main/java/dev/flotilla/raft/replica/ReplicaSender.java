@@ -11,10 +11,11 @@ import java.util.TreeMap;
  * Puts one replica's messages into the node's outbox, tagged with its incarnation (random replica
  * id). Confined to the node's event loop thread.
  *
- * <p>Between data centres, entries can delay a heartbeat for seconds: the link may have little
- * bandwidth, and TCP needs eight round trips for the first large value. So a follower in another
- * data centre also gets copies of some heartbeats, called {@linkplain Message#isPulse pulses}, over
- * a separate connection (hazard H26 in docs/internals/hazards.md).
+ * <p>Between data centres, a heartbeat can queue behind log entries for seconds, and so cause an
+ * election: the link may have little bandwidth, and TCP's slow start needs eight round trips for
+ * the first large value. So a follower in another data centre also gets copies of some heartbeats,
+ * called {@linkplain Message#isPulse pulses}, over a separate connection (hazard H26 in
+ * docs/internals/hazards.md).
  */
 final class ReplicaSender {
   private final ReplicaContext context;
@@ -75,8 +76,8 @@ final class ReplicaSender {
 
   private void pulseIfDue(Message.Heartbeat heartbeat) {
     if (context.nowNanos >= nextPulseNanos) {
-      // Even with the wait for the next heartbeat, at least two pulses fit into an election
-      // timeout.
+      // A pulse that is due goes out only with the next heartbeat. A quarter of the election
+      // timeout leaves enough slack for at least two pulses per timeout.
       nextPulseNanos = context.nowNanos + context.options.raft().electionTimeoutMinNanos() / 4;
       pulsedRound = heartbeat.round();
     }
@@ -87,10 +88,10 @@ final class ReplicaSender {
 
   /**
    * Cancels an announced heartbeat pause, because this leader stops while its node keeps running.
-   * During a pause, followers accept node-to-node keep-alives in place of heartbeats, so they would
-   * not notice until the pause ends (hazard H55). The last heartbeats are resent without the
-   * announcement. That is safe without consulting the Raft core, because they repeat the same term,
-   * round and commit index.
+   * During a pause, followers accept the node's keep-alives in place of heartbeats, so they would
+   * not elect a new leader until the pause ends (hazard H55). The last heartbeats are resent
+   * without the announcement. That is safe without consulting the Raft core, because the copies
+   * repeat the same term, round and commit index.
    */
   void cancelHeartbeatPause() {
     for (Message.Heartbeat last : List.copyOf(pauseAnnouncements.values())) {

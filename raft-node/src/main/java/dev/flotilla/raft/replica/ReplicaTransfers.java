@@ -119,9 +119,10 @@ public final class ReplicaTransfers {
   }
 
   /**
-   * Chooses the nearest of the caught-up followers with a warmed-up JVM, if another follower has
-   * only just started. Otherwise returns 0, which leaves the choice to the Raft core. Reported
-   * uptimes are capped at one minute, so the round-trip time decides among warm followers.
+   * Chooses a successor whose JVM has warmed up. If one caught-up follower has run much longer than
+   * another, returns the one with the longest uptime. Otherwise returns 0, which leaves the choice
+   * to the Raft core. Reported uptimes are capped at one minute, and the shortest round trip breaks
+   * ties.
    */
   private int warmSuccessor(CoreStatus status) {
     List<Integer> byUptime =

@@ -22,15 +22,16 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Answers roll calls for one replica. A roll call is a ReadIndex-style quorum check that a client
- * performs itself: it queries the leader and a majority of the voters for their terms. Replies to
- * requests that were all sent after some moment confirm the leader for that moment. Roll calls are
- * answered on the network threads, so they wait neither for the node's event loop nor for its
- * fsync.
+ * performs itself: it queries the leader and a majority of the voters for their terms. If all
+ * report the leader's term, no newer leader existed when the client began to ask. Voters are
+ * identified by their incarnation, a random id that changes when a replica loses its data.
  *
- * <p>This is safe only if no other party learns of a term, commit index, membership or reading of
- * the group's clock before this class does. So the event loop {@linkplain #publish publishes} them
- * before it carries out each effect of the Raft core. Voters are identified by their incarnation, a
- * random id that changes when a replica loses its data.
+ * <p>Roll calls are answered on the network threads, so they wait neither for the node's event loop
+ * nor for its fsync. This is safe only if no other party learns of a term, commit index, membership
+ * or reading of the group's clock before this class does. For example, a replica that has voted for
+ * a new leader must not confirm the old one by still reporting the old term. So the event loop
+ * {@linkplain #publish publishes} these values before it carries out each output of the Raft core,
+ * such as sending a message.
  */
 public final class RollCallResponder {
   /**

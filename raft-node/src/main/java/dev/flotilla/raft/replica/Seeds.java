@@ -122,7 +122,9 @@ public final class Seeds {
   public void seal(SeedId id) throws IOException {
     Seed seed = requireIncoming(id);
     int group = seed.getGroup();
-    incoming.remove(group); // a failed sync is not retried (hazard H32)
+    // Forget the seed first, so that a failed sync cannot be retried: the retry could succeed
+    // although the data is lost (hazard H32).
+    incoming.remove(group);
     String directory = path(group, INCOMING);
     for (SnapshotFile file : seed.getFilesList()) {
       require(
@@ -245,7 +247,9 @@ public final class Seeds {
     if (!disk.exists(DIRECTORY)) {
       return;
     }
-    // A replica must not send messages while the end of its bootstrap could still be undone.
+    // The previous process may have crashed before it synced a rename to .founded. If the replica
+    // now voted and a power loss undid the rename, it would be recreated from the seed and forget
+    // its vote.
     disk.syncDirectory(DIRECTORY);
     for (int group : groups(disk, Pattern.quote(INCOMING))) {
       disk.deleteRecursively(path(group, INCOMING));

@@ -14,8 +14,9 @@ import java.util.regex.Pattern;
  * <p>A deletion writes {@code groups/g<id>.deleting}, then a record that removes the group from the
  * node's shared write-ahead log, then deletes the directory. After a crash, the next start finds
  * the marker and repeats the other steps. At the end the marker becomes {@code
- * groups/g<id>.deleted} and stays: a node that has had a replica of a group may join it again, but
- * never bootstraps it again (hazard H50 in docs/internals/hazards.md).
+ * groups/g<id>.deleted} and stays. The node may then join the group again, but never bootstraps it
+ * again, which would start an empty group beside the existing one (hazard H50 in
+ * docs/internals/hazards.md).
  */
 public final class Tombstones {
   private static final String DELETING = ".deleting";

@@ -11,18 +11,19 @@
  *
  * <ul>
  *   <li>The first election of a group that is listed in the cluster's configuration file needs all
- *       voters and an operator's {@code flotilla init}, because an empty disk may mean that data
- *       was lost.
+ *       voters and an operator's {@code flotilla init}. A node with an empty disk cannot tell
+ *       whether the group is new or its own data was lost, and must not start a second, empty copy
+ *       of the group.
  *   <li>The instruction to bootstrap a group that is added to a running cluster names the initial
- *       members by their incarnations. So it needs no {@code init}, and a wiped node cannot
- *       bootstrap the group a second time.
+ *       members by their incarnations. So it needs no {@code init}, and a wiped node, whose
+ *       incarnation has changed, cannot bootstrap the group a second time.
  *   <li>Messages from non-members are accepted only while there is no leader. A non-member's commit
  *       index, snapshot and timestamp (which advances the clock by which keys expire) do not count
  *       until the log lists it as a member.
  * </ul>
  *
  * <p>On a full disk, committed entries are not applied until there is space. Votes can still be
- * stored, because the node keeps a ballast file that it then deletes.
+ * stored, because the node keeps a ballast file, which it deletes to make space for them.
  */
 @NullMarked
 package dev.flotilla.raft.replica;

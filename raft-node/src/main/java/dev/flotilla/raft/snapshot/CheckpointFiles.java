@@ -34,8 +34,6 @@ public final class CheckpointFiles {
   }
 
   private static SnapshotFile describe(DiskFile file, String name) throws IOException {
-    // With true, the reader would also overwrite the file with its own bytes, which is needed only
-    // to make them dirty again after a failed sync.
     ChecksumReader reader = new ChecksumReader(file, /* rewriting= */ false);
     reader.advance(Long.MAX_VALUE);
     return reader.describe(name);

@@ -195,7 +195,8 @@ final class IncomingTransfer implements AutoCloseable {
       } else if (!open.hasUnverified() && open.next().equals(Position.end(manifest))) {
         throw new IllegalStateException("group " + store.group() + ": nothing left to do");
       } else if (!reportDue && !open.hasUnverified()) {
-        // A damaged file must be sent again.
+        // verify() discards a file that fails its checksum, which moves the next position back.
+        // Report that position, so that the sender resends the file.
         reportDue = reportSequence > 0 && !open.next().equals(lastReported);
       }
     }
@@ -248,8 +249,8 @@ final class IncomingTransfer implements AutoCloseable {
   private void abandon(IOException failure) {
     boolean damaged = failure instanceof SnapshotDamagedException;
     if (!damaged && !DiskFullException.isCauseOf(failure)) {
-      // After a disk failure nothing on the disk is retried (hazard H32 in
-      // docs/internals/hazards.md).
+      // A disk failure is fatal, because a retried fsync can report success although the data was
+      // lost (hazard H32 in docs/internals/hazards.md).
       done = true;
       close();
       throw new UncheckedIOException(failure);

@@ -42,8 +42,6 @@ final class SnapshotCheck implements AutoCloseable {
         if (!disk.exists(path)) {
           return Verdict.DAMAGED;
         }
-        // The reader can also rewrite the file, to make it durable after a failed sync. Verifying
-        // does not need that.
         reader = new ChecksumReader(disk.open(path, Disk.OpenMode.READ), /* rewriting= */ false);
       }
       // Each file costs at least one byte, so that many empty files are not checked in one step.

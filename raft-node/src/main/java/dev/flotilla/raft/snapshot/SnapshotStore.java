@@ -241,7 +241,8 @@ public final class SnapshotStore {
       return present.get();
     }
     disk.syncDirectory(finishedDirectory);
-    // An existing directory of this name can only be damaged.
+    // An intact snapshot of this name would have been found above, so any such directory is
+    // damaged.
     deleteAtomically(snapshot.directory());
     disk.rename(finishedDirectory, snapshot.directory());
     disk.syncDirectory(directory);
@@ -380,7 +381,8 @@ public final class SnapshotStore {
       disk.deleteRecursively(path);
       disk.createDirectories(path);
     }
-    // Written even if it exists, because it may be in the kernel's cache only (hazard H32).
+    // Rewrite the manifest even if it exists. After a failed fsync in an earlier process, it may be
+    // readable from the page cache without being on disk (hazard H32).
     ManifestFile.write(disk, path, manifest);
     disk.syncDirectory(path);
     return new IncomingSnapshot(disk, path, manifest);

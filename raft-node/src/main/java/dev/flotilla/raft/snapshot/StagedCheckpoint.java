@@ -45,7 +45,6 @@ public final class StagedCheckpoint implements AutoCloseable {
 
   private long read(String name, long budgetBytes) throws IOException {
     if (reader == null) {
-      // Computing the checksum does not write to the file.
       reader =
           new ChecksumReader(
               disk.open(directory + "/" + name, Disk.OpenMode.READ), /* rewriting= */ false);

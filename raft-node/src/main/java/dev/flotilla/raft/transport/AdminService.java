@@ -75,8 +75,9 @@ final class AdminService extends AdminGrpc.AdminImplBase {
   @Override
   public void status(StatusRequest request, StreamObserver<NodeStatus> reply) {
     balancers.onStatusRequest(MethodAccess.caller(), request);
-    // Log the summary of mass deletions that exceeded the audit log's rate limit. Balancers poll
-    // the status every few seconds, so no timer is needed.
+    // Deletions that clients report to recordDeletion() beyond a rate limit are logged later, as
+    // one summary. Balancers request the status every few seconds, so this call serves as the timer
+    // for that summary.
     clientDeletions.flushIfDue();
     CompletableFuture<NodeStatus> status =
         node.status(request.getStateHash()).thenApply(this::addProcessInfo);

@@ -119,8 +119,8 @@ final class ClientService extends ClientGrpc.ClientImplBase {
 
   @Override
   public void layout(LayoutRequest request, StreamObserver<ClusterLayout> response) {
-    // The status supplies the groups' current members. The argument false omits the checksums of
-    // the replicas' data, which are slow to compute.
+    // The status supplies the groups' current members. The hashes of the replicas' data are slow to
+    // compute, and not needed.
     node.status(/* stateHash= */ false)
         .whenComplete((status, failure) -> {
           response.onNext(

@@ -11,9 +11,8 @@ import java.util.regex.Pattern;
 
 /**
  * The handshake that opens a stream between two nodes. Each side sends a {@link Hello} and checks
- * the other's cluster, protocol version and node ids. A lost disk (hazard H50 in
- * docs/internals/hazards.md) is not detected here, but by each group, which checks the sending
- * replica's id in every message.
+ * the other's cluster, protocol version and node ids. A node that has lost its disk passes these
+ * checks; detecting that is left to the Raft groups (hazard H50 in docs/internals/hazards.md).
  *
  * <p>The protocol version is the feature level (the cluster-wide version that enables new formats).
  * Two nodes connect if each supports (up to {@code newestVersion}) the version that the other

@@ -32,7 +32,7 @@ final class HeartbeatService extends HeartbeatsGrpc.HeartbeatsImplBase {
     var replies = (ServerCallStreamObserver<LinkHeartbeatReply>) observer;
     Call call = new Call(replies);
     open.add(call);
-    // With a handler, a reply to a cancelled call is dropped instead of throwing.
+    // Once a cancel handler is set, gRPC drops a reply to a cancelled call instead of throwing.
     replies.setOnCancelHandler(() -> open.remove(call));
     return call;
   }

@@ -108,9 +108,10 @@ final class MethodAccess implements ServerInterceptor {
           allow(AdminGrpc.getBootstrapMethod(), BALANCER, ADMIN));
 
   /**
-   * Methods restricted to local callers without TLS. Bootstrap is exempt: it affects only nodes
-   * without data, and a newly created group elects its first leader only unanimously, so any voter
-   * that still has data defeats a bogus call.
+   * Methods restricted to local callers without TLS. Bootstrap is exempt, because it cannot replace
+   * an existing group with an empty one. The call affects only nodes without data, and the group
+   * that they create needs every voter's vote to elect its first leader. A voter that still has
+   * data refuses its vote.
    */
   private static final Set<String> LOCAL_ONLY_METHODS =
       Set.of(

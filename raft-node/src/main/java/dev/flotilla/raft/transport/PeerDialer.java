@@ -21,8 +21,8 @@ import org.jspecify.annotations.Nullable;
  * back-off and resolves names again.
  *
  * <p>When two nodes need a connection, the one with the lower id dials first. The other one dials
- * later and less often, but must dial too, because a joining node knows no member until one has
- * contacted it.
+ * later and less often, but must dial too: the lower id may belong to a joining node, which knows
+ * no member to dial until one has contacted it.
  */
 final class PeerDialer<M extends MessageLite> {
   private static final long INITIAL_BACKOFF_NANOS = 15_000_000L;
@@ -194,8 +194,9 @@ final class PeerDialer<M extends MessageLite> {
 
     /**
      * Starts the handshake only once connected. If both nodes dial at the same time, only one
-     * stream is kept, so a node that has begun a handshake may reject the peer's stream. A
-     * connection attempt that hangs must not have that effect.
+     * stream is kept, so a node that has begun a handshake may reject the peer's stream. If the
+     * handshake began before connecting, a hanging attempt would keep rejecting the peer's working
+     * stream.
      */
     private void onReady() {
       if (!connected) {

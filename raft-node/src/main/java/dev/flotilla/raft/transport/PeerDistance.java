@@ -67,10 +67,10 @@ final class PeerDistance {
   }
 
   /**
-   * Stops pulses if no ping was answered on this connection, because the peer may have been
-   * downgraded to a release that mistakes a pulse for a regular heartbeat. The peer may also just
-   * be slow, so it still counts as distant. Leaders then go on retaining the log entries that it
-   * lacks, which spares it a snapshot transfer between data centres.
+   * Stops pulses if no ping was answered on this connection. The peer may have been downgraded to a
+   * release that knows neither pings nor pulses, and would mistake a pulse for a regular heartbeat.
+   * The peer may also just be slow, so it still counts as distant: leaders retain the log entries
+   * that a distant peer lacks, to avoid a snapshot transfer between data centres.
    */
   private synchronized void checkResponsive(RoundTrip measurement) {
     if (roundTrip == measurement && slowReplies == 0) {

@@ -140,9 +140,10 @@ final class PeerLink<M extends MessageLite> {
   }
 
   /**
-   * Returns whether a dialed stream may send its hello, which would replace a working stream at the
-   * peer. Once the hello is sent, the peer may establish the stream at any time, so {@link
-   * #rejectionReason} takes it into account.
+   * Returns whether a dialed stream may send its hello. It may not if another stream is
+   * established, because the hello would make the peer replace that working stream. The peer may
+   * establish the new stream as soon as the hello arrives, so {@link #rejectionReason} treats
+   * {@code awaitingHello} like an established stream.
    */
   private synchronized boolean tryBeginHandshake(Incoming stream) {
     if (closed || dialsEnded || established != null || !stream.counted) {
@@ -210,8 +211,9 @@ final class PeerLink<M extends MessageLite> {
   }
 
   /**
-   * Completes the established stream, if this node dialed it. Dials that are under way are refused,
-   * because nothing would end their streams later.
+   * Completes the established stream, if this node dialed it. Dials that are still under way are
+   * refused too, because their streams would otherwise be established after this call and stay
+   * open.
    */
   synchronized void endDialed() {
     dialsEnded = true;

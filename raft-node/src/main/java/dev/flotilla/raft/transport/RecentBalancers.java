@@ -46,9 +46,9 @@ public final class RecentBalancers {
       supervisorFailures = Tasks.sanitize(request.getFailingTasksList());
       supervisorNanos = nanoTime.getAsLong();
     }
-    // Release 0.1 does not say which program sent a status request. Its balancers are recognized
-    // because they poll the node's event log, although its command-line tools do so too in watch
-    // mode.
+    // Release 0.1 does not say which program sent a status request. Such a request is taken to be a
+    // balancer's if it also polls the node's event log (eventsAfter). That release's command-line
+    // tools do the same in watch mode, and are then mistaken for balancers.
     Program caller = request.getCaller();
     if (request.hasCaller() ? !caller.getBalancer() : request.getEventsAfter() == 0) {
       return;

@@ -171,8 +171,9 @@ public final class CollectionReader {
   }
 
   /**
-   * Returns whether the key still holds the original collection. Elements are ordered by a randomly
-   * seeded hash, so a different order reveals a recreated key.
+   * Returns whether the key still holds the original collection. A hash, set or sorted set orders
+   * its elements by a hash function with its own random seed, so a different seed reveals a
+   * recreated key.
    */
   private boolean isSameCollection() {
     Item current = view.get(key);

@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * Converts between a stream's consumer groups and {@link Element}s, the format-independent records
  * that exports and imports transfer. A group's last delivered ID is read before its pending
- * entries. If consumers are active during an export, the copy may therefore redeliver an entry, but
- * never loses one.
+ * entries. An entry that a consumer receives between the two reads therefore counts as undelivered
+ * in the copy, and is delivered again. In the opposite order, the entry would count as delivered
+ * but not as pending, and could be lost.
  *
  * @param initialHeader the stream's header at the start of the read
  */

@@ -19,9 +19,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Builds the stored form of one Redis value locally: the root of a B+tree, and its other pages as
- * parts (sub-records of the key). An import therefore sends each page only once, in whatever order
- * the elements arrive. Memory is bounded by spilling pages to a temporary file, so methods may
- * throw {@link UncheckedIOException}.
+ * parts (sub-records of the key). An import then sends each finished page to the cluster once,
+ * instead of rewriting the page whenever another of its elements arrives. Memory is bounded by
+ * spilling pages to a temporary file, so methods may throw {@link UncheckedIOException}.
  */
 public final class ValueEncoder implements AutoCloseable {
   private static final long DEFAULT_MEMORY_BYTES = 24 << 20;

@@ -62,8 +62,8 @@ public final class RedisEngine {
   private final LaneScheduler lanes;
 
   /**
-   * Lets a command such as BRPOP block without first reading its keys, if one with the same keys
-   * and options is already blocked.
+   * Lets a command such as BRPOP block without first reading its keys, if a command with the same
+   * keys and options has already found them empty and is still blocked.
    */
   private final IdlePops idlePops;
 

@@ -44,9 +44,8 @@ public final class GeoCommands {
   private GeoCommands() {}
 
   /**
-   * Registers each command with its syntax, arity, key positions, summary, handler and flags. A
-   * search handler's boolean is whether the command may store its results, and {@code notifies}
-   * names the keyspace notification for a changed key.
+   * Registers each command with its syntax, arity, key positions, summary, handler and flags.
+   * {@code notifies} names the keyspace notification for a changed key.
    */
   public static void register(CommandTable.Builder table) {
     table
@@ -160,7 +159,7 @@ public final class GeoCommands {
       zadd.add(Integers.format(GeoPoint.read(options).score()));
       zadd.add(options.next());
     }
-    // Runs ZADD. With true, it would increment the scores.
+    // Runs ZADD.
     return ScoreUpdate.run(context, zadd, /* increments= */ false);
   }
 

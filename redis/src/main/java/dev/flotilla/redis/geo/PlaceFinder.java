@@ -54,7 +54,6 @@ final class PlaceFinder {
     long step = Math.min(count, SMALL_SCAN_SIZE);
     for (IndexRange range : rankRanges(area)) {
       while (range.length() > 0 && found.size() < count) {
-        // With false, take and skip count from the start of the range.
         examine(range.take(step, /* backwards= */ false), found);
         requireLoaded();
         range = range.skip(step, /* backwards= */ false);

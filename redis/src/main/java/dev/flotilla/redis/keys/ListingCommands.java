@@ -77,8 +77,8 @@ public final class ListingCommands {
             "Returns a random key of the database.",
             (context, _) ->
                 Reply.bulk(
-                    // RandomKey descends through ever longer random prefixes. first() lists the
-                    // first keys under each.
+                    // Groups cannot seek to the nth key, so RandomKey extends a prefix at random
+                    // until few keys match. first() lists the first keys with a given prefix.
                     new RandomKey(context.keyspace(context.database())::first, context.random())
                         .pick()),
             READONLY,

@@ -8,8 +8,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
- * Tracks the retry deadline and the backoff of a batch of Redis commands, and records what the
- * batch spends its time waiting for.
+ * Tracks the retry deadline and the backoff of a batch (Redis commands from one queue, called a
+ * lane, that commit together), and records what the batch spends its time waiting for.
  */
 final class BatchDeadline {
   /**
@@ -26,10 +26,11 @@ final class BatchDeadline {
   private static final long MAX_CONTENTION_NANOS = TimeUnit.SECONDS.toNanos(15);
 
   /**
-   * The age at which a batch with a failed attempt counts as persistently failing, which cancels
-   * the commands of disconnected clients. Client libraries time out after a second or more. A
-   * client that half-closes its connection sooner, as netcat does, should not lose its commands
-   * because of a redirect or a brief lock.
+   * The age at which a batch with a failed attempt counts as persistently failing. The commands of
+   * disconnected clients are then cancelled, because those clients have probably timed out and
+   * resent them. The age is below client libraries' timeouts of a second or more. It is not 0,
+   * because a client such as netcat half-closes its connection right after sending, and should not
+   * lose its commands to a redirect or a brief lock.
    */
   private static final long PERSISTENT_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 

@@ -9,8 +9,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The state of one key in an optimistically executed batch of jobs (Redis commands or MULTI
- * blocks): what was read from the cluster, and what the current run has written. A run is one
- * execution of the jobs, which is repeated if they need data that has not been read yet.
+ * blocks): what was read from the cluster, and what the current run has written. The batch comes
+ * from a lane, a queue of jobs that share keys or connections. A run is one execution of the jobs,
+ * which is repeated if they need data that has not been read yet.
  *
  * <p>An {@link Item} is a key's type, value and expiry time. A key may also have parts, which are
  * numbered sub-records such as the pages of a collection's B+tree. A large job is too big to commit
@@ -187,7 +188,8 @@ final class BatchKey {
       return stored;
     }
     Item item = version.item;
-    // The value may have been loaded after the new expiry was set.
+    // If only the expiry has changed, take the value from the stored item: the version may have
+    // been created before the value was loaded.
     return item == null || stored == null || version.valueChanged
         ? item
         : new Item(item.type(), stored.value(), item.expiresAtMillis());

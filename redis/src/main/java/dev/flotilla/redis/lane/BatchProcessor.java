@@ -89,8 +89,9 @@ final class BatchProcessor {
   private int largeReadConflicts;
 
   /**
-   * The number of discarded runs that exceeded the transaction limits. Such a run gets one retry,
-   * because it may be too large only because unread keys appear absent.
+   * The number of discarded runs that exceeded the transaction limits. A discarded run treats
+   * unread keys as absent, and may therefore do more than it would with their values. So only the
+   * second such run makes the job a large job.
    */
   private int oversizedRuns;
 
@@ -387,8 +388,9 @@ final class BatchProcessor {
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         batch.reservations.onCommitted(plan.ops());
-        // Update the caches. If the commit was ever in doubt (timed out with an unknown outcome),
-        // later batches may have changed its keys, so its values are not known to be the latest.
+        // Update the caches. While a commit is in doubt (timed out with an unknown outcome), the
+        // lane lets later batches write the same keys, so the commit's values may be outdated by
+        // now.
         plan.onCommitted(context, committed.results(), !batch.wasInDoubt());
       }
       succeed(run);
@@ -399,9 +401,10 @@ final class BatchProcessor {
     if (batch.wasInDoubt() && !committing) {
       failWithTryAgain(RetryCause.GROUP_DOWN, "a group did not answer");
     } else if (fullQuota != null && fullQuotas.get(fullQuota) != QuotaState.OVERFULL) {
-      // A group rejects the whole commit, so the next run checks each job against this quota, and
-      // rejects those that add data without also removing some. If this run already did so, the
-      // quota becomes OVERFULL, and removing data no longer exempts a job.
+      // The group has rejected the whole commit, although only some jobs may add data. The next run
+      // therefore fails just the jobs that add data under this quota without removing any. If the
+      // group rejects that commit too, the quota is OVERFULL, and removing data no longer exempts a
+      // job.
       fullQuotas = context.fullQuotas.recordRejection(fullQuota, fullQuotas);
       attempt();
     } else if (answer instanceof KvAnswer.KeyReserved) {

@@ -85,7 +85,8 @@ final class BatchReader {
 
   /**
    * Whether one connection has plain reads (read commands outside a MULTI or script) of several
-   * keys, which must not take effect out of order.
+   * keys, which must not take effect out of order. The batch then reads a snapshot, because with
+   * separate reads, a later command could see an older state than an earlier command did.
    */
   final boolean orderedReads;
 

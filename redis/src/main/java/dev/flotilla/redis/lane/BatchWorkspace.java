@@ -202,7 +202,9 @@ final class BatchWorkspace {
       sawUncommitted |= writes.hasWritten(); // Even a read writes if it finds expired hash fields.
       ended.result.independentOfCommit = linearizeRead(ended.source);
     } else if (ended.isMultiOrScript() || !writes.hasWritten()) {
-      // A later read may be linearized before this job only if the job is a single write command.
+      // This job takes effect at the commit, so the connection's later reads in this batch must
+      // too. The exception is a single write command, which a pipelined read of other keys may
+      // overtake.
       linearizedAtCommit.add(ended.source);
     }
   }

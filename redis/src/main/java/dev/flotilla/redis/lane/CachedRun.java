@@ -38,7 +38,7 @@ public final class CachedRun {
       jobs.getLast().seed = random.nextLong();
       command.keys().forEach(key -> keys.add(reads.key(key)));
     }
-    // Fill the read set from the lookup, as a consistent snapshot.
+    // Fill the read set from the lookup.
     reads.accept(keys, lookup, /* snapshot= */ true);
     // The workspace is the commands' private view of the keys, and a LaneRun executes the jobs on
     // it.

@@ -89,8 +89,8 @@ final class CommitPlan {
       Collections.swap(ops, 0, primary);
     }
     if (!messages.isEmpty()) {
-      // Writes in the primary group become visible exactly at the commit, which keeps messages in
-      // commit order.
+      // Make the messages' group the primary. Only the primary's writes become visible exactly at
+      // the commit, so subscribers then receive messages in commit order.
       ops.addAll(0, messages);
       writes = true;
       messages.forEach(op -> bytes += CommandOperation.of(op).bytes(op));
@@ -107,7 +107,8 @@ final class CommitPlan {
     }
     Command.Builder builder = op.toBuilder().setNote(note);
     if (op.hasCheck()) {
-      // The batch created and deleted the key, and only a write can carry its events.
+      // A check with a note means that the batch created the key and deleted it again. Only a write
+      // can carry the note, so delete the absent key instead of checking it.
       Check absent = op.getCheck();
       builder.setDelete(
           Delete.newBuilder().setKey(absent.getKey()).setCondition(absent.getCondition()));
@@ -161,8 +162,9 @@ final class CommitPlan {
     if (writes) {
       return KvRequest.Txn.ordered(ops, reservation);
     }
-    // Revisions only grow, so per-group checks prove that present keys have not changed. They would
-    // miss an absent key that was created and deleted again.
+    // Separate checks per group suffice for present keys: revisions only grow, so an equal revision
+    // proves that the key has not changed since it was read. An absent key may have been created
+    // and deleted in between, so all keys must then be checked atomically.
     return checksAbsence ? KvRequest.Txn.ordered(ops, null) : KvRequest.Txn.perGroupRead(ops, null);
   }
 
@@ -191,8 +193,9 @@ final class CommitPlan {
     for (int i = 0; i < ops.size(); i++) {
       Command op = ops.get(i);
       BatchKey key = reads.key(CommandOperation.of(op).key(op));
-      // A two-phase commit responds before it has unlocked all its keys. The new revision is usable
-      // anyway, because the key's next commit waits for the unlock.
+      // A two-phase commit may respond while this key is still locked and has its old revision. A
+      // later batch can rely on the new revision anyway, because its commit waits for the lock, and
+      // so checks the revision only after this write is applied.
       long revision = results.isEmpty() ? 0 : results.get(i).getRevision();
       key.committedRevision = op.hasCheck() ? key.changeRevision : revision;
       // Cache the new record, so that later batches can skip reading it and only validate it at
@@ -259,7 +262,8 @@ final class CommitPlan {
       return op;
     }
     BatchKey key = reads.key(op.getPut().getKey());
-    // If the write checks that the key is unchanged, and the key has no parts, none need be kept.
+    // Only a transaction may set keep_parts. The flag can be cleared if the key has no parts to
+    // keep, and the write's revision check rules out that another client has added some.
     return key.needsValidation && !key.mayKeepParts()
         ? op.toBuilder().setPut(op.getPut().toBuilder().setKeepParts(false)).build()
         : null;

@@ -35,8 +35,9 @@ final class Committer {
   private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
-   * The properties that batches must have in common to share a transaction. An unavailable Raft
-   * group then delays only its own writers, and no batch waits beyond its timeout.
+   * The properties that batches must have in common to share a transaction. With the same Raft
+   * groups, no batch is delayed by an unavailable group that it does not use. With the same {@code
+   * awaitsOutcome}, no batch that should time out is tied to one that keeps waiting.
    *
    * @param awaitsOutcome whether the batch keeps waiting for a commit with an unknown outcome
    *     instead of timing out, as MULTI blocks and blocking pops do
@@ -99,11 +100,12 @@ final class Committer {
   }
 
   /**
-   * Returns whether another batch may have reserved the key, in which case the write needs a
-   * transaction, because only transactions yield to reservations. A hot key always counts as
-   * reserved: reservations are kept by the group's leader, this balancer learns of them some
-   * milliseconds late, and during that time its writes would repeatedly abort another balancer's
-   * batch.
+   * Returns whether another batch may have reserved the key. The write must then be sent as a
+   * transaction, because the group's leader does not check single-key writes against reservations.
+   *
+   * <p>A hot key, which this balancer has just written, always counts as reserved. This balancer
+   * learns of another balancer's reservation some milliseconds late. In that time it would
+   * overwrite a hot key again, and so abort the reserving batch on every attempt.
    */
   private boolean mayBeReserved(ByteString key) {
     long hash = KeyHash.of(key);

@@ -21,9 +21,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The view that a job (a Redis command or MULTI block) has of the keys under one prefix: a Redis
- * database, or the internal keys, such as stored scripts. Jobs run optimistically in batches, whose
- * workspace holds the loaded records and buffers the writes. Reading data that is not loaded (a
- * miss) requests it and discards the current run of the batch, which is repeated later.
+ * database, or the internal keys, such as stored scripts. Jobs wait in a lane (a queue of jobs that
+ * share keys or connections), and run optimistically in batches. A batch's workspace holds the
+ * loaded records and buffers the writes. Reading data that is not loaded (a miss) requests it and
+ * discards the current run of the batch, which is repeated later.
  *
  * <p>A part is a numbered sub-record of a key, such as a page of a collection's B+tree, and a stamp
  * is the random ID of one version of a page. A key's {@code version} is its newest buffered write,

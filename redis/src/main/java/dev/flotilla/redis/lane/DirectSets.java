@@ -31,10 +31,10 @@ import org.jspecify.annotations.Nullable;
  * event loop has its own instance, which is confined to that loop.
  *
  * <p>A SET whose key another command is using takes the regular path: it becomes a job (a unit of
- * work) in a lane (a queue of jobs that share keys and run as one batch). There it cannot starve a
- * batch that has read the key, and the SETs of a hot key are coalesced into one write. The lanes
- * run on one designated event loop, the engine loop, which a {@link LoopLink} connects with this
- * one.
+ * work) in a lane (a queue of jobs that share keys and run as one batch). A batch must start over
+ * if a key changes between its read and its commit, so a stream of direct SETs could starve it. A
+ * lane also coalesces the SETs of a hot key into one write. The lanes run on one designated event
+ * loop, the engine loop, which a {@link LoopLink} connects with this one.
  */
 public final class DirectSets {
   private record PendingSet(
@@ -144,9 +144,11 @@ public final class DirectSets {
     }
 
     /**
-     * Stops retrying for clients that disconnected (ended their input) after a long wait, because
-     * they have probably sent their SET again. One such client stops the whole request, unless an
-     * earlier attempt may have taken effect ({@code inDoubt}).
+     * Returns whether the router may retry. A client that has disconnected (ended its input) during
+     * a long failure has probably resent its SET on a new connection, so a retry could apply that
+     * SET twice. One such client stops the whole request. But if an earlier attempt may have taken
+     * effect ({@code inDoubt}), retries continue as long as any client remains to learn the
+     * outcome.
      */
     @Override
     public boolean mayRetry(boolean inDoubt) {

@@ -163,8 +163,9 @@ public final class FieldReclaimer {
     }
 
     /**
-     * Ensures that the next poll happens within the given time. Timers cannot be cancelled, so the
-     * timer of a poll far in the future is set by a later tick.
+     * Ensures that the next poll happens within the given time. Timers cannot be cancelled, and
+     * would pile up as polls are rescheduled. So a timer is set only for a poll within the next
+     * second, and {@code tick()} calls this method again for later ones.
      */
     void pollWithin(long nanos) {
       long now = context.nanoTime();

@@ -4,9 +4,10 @@ import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 
 /**
- * Decides whether a batch of Redis commands may commit although a disk is full, which requires that
- * some command frees space and none adds data. As in Redis, a script whose first write frees space
- * may continue with any other write, so that a queue worker can pop a task and record that it did.
+ * Decides whether a batch from a lane (a queue of Redis commands that share keys) may commit
+ * although a disk is full, which requires that some command frees space and none adds data. As in
+ * Redis, a script whose first write frees space may continue with any other write, so that a queue
+ * worker can pop a task and record that it did.
  */
 final class FullDiskPolicy {
   private boolean shrinks;

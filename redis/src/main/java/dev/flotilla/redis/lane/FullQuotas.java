@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Remembers the storage quotas, by key prefix, for which a Raft group has recently rejected a
- * commit of this balancer. A commit holds the writes of several Redis commands, which the group
- * cannot distinguish, so under a full quota it rejects every commit that may add bytes. For the
- * next second the balancer checks each command against the quota itself and flags its commits as
- * checked, which the group then accepts. After that it probes the quota by sending an unchecked
- * commit.
+ * commit of this balancer. A commit holds the writes of several Redis commands from a lane (a queue
+ * of commands that run as one batch). The group cannot tell those commands apart, so under a full
+ * quota it rejects every commit that may add bytes. For the next second the balancer itself checks
+ * each command against the quota, and flags its commits as checked, which the group then accepts.
+ * After that, the balancer's next unchecked commit shows whether the quota is still full.
  *
- * <p>The balancer's check lets a command add data if it also removes some. At 1.5 times its limit a
- * quota is <i>overfull</i>, and the group rejects such commits although they are checked. The
- * balancer then stops making that exception.
+ * <p>The balancer's check lets a command add data if the command also removes some. At 1.5 times
+ * its limit a quota is <i>overfull</i>, and the group rejects such commits although they are
+ * checked. The balancer then stops making that exception.
  */
 final class FullQuotas {
   private static final long REJECTION_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);

@@ -12,7 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a Redis command, with its arguments and the client's permissions.
+ * One call of a Redis command, with its arguments and the client's permissions, ready to wait in a
+ * lane (a queue of commands that share keys and run as one batch).
  *
  * @param keys the keys among the arguments, with their database prefix
  * @param local whether this is a command such as CLIENT or INFO inside a MULTI, which the

@@ -169,9 +169,10 @@ public final class Job {
 
   /**
    * Records the job's position in its pipeline. Once a command is refused (fails in a way that
-   * makes the client resend it), the rest of its pipeline must not run. The lanes enforce this,
-   * because the connection would learn of the refusal too late. Both arguments are 1-based sequence
-   * numbers of the connection's commands.
+   * makes the client resend it), the rest of its pipeline must not run: those commands would take
+   * effect before the resent one, and twice if the client resends them too. The lanes enforce this,
+   * because they may start the next job before the connection learns of the refusal. Both arguments
+   * are 1-based sequence numbers of the connection's commands.
    */
   public Job inPipeline(long firstCommand, long ownCommand) {
     pipelineStart = firstCommand;
@@ -201,7 +202,8 @@ public final class Job {
 
   /**
    * Returns whether the job must not be attempted again. One reason is a client that disconnected
-   * after a long wait, and has probably resent the command. Any thread may call this method.
+   * after a long wait: it has probably resent the command, which could then take effect twice. Any
+   * thread may call this method.
    */
   boolean isCancelled(boolean batchKeepsFailing) {
     return auditFailed
@@ -237,9 +239,9 @@ public final class Job {
   }
 
   /**
-   * Returns whether the job waits for an in-doubt commit to be resolved instead of failing with
-   * TIMEOUT. The workers of task-queue libraries exit after that error, and a popped element would
-   * be lost.
+   * Returns whether the job keeps waiting when its commit times out with an unknown outcome,
+   * instead of failing with TIMEOUT. If a pop failed that way but had committed, no client would
+   * receive its element. The workers of task-queue libraries also exit after that error.
    */
   boolean awaitsOutcome() {
     return (watched != null || mayBlock()) && !source.hasEndedInput();
@@ -292,7 +294,8 @@ public final class Job {
     if (result.undeclaredAccesses.isEmpty()) {
       return;
     }
-    // Writes come first, because a line of the audit log holds a limited number of keys.
+    // A line of the audit log holds a limited number of keys. List the written keys first, so that
+    // the read ones are omitted if there are too many.
     Map<String, Set<ByteString>> lines = new LinkedHashMap<>();
     result.undeclaredAccesses.stream()
         .filter(access -> !audited.contains(access))

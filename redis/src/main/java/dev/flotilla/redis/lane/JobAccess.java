@@ -13,8 +13,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Checks the Redis client's permissions on each key access of a job (a Redis command or MULTI
- * block). Accesses are also recorded for the audit log, the keyspace hit and miss counters, and the
- * {@linkplain #countBytes limit on processed bytes}.
+ * block). Jobs that share keys wait in a queue called a lane, and run in batches. Accesses are also
+ * recorded for the audit log, the keyspace hit and miss counters, and the {@linkplain #countBytes
+ * limit on processed bytes}.
  */
 final class JobAccess {
   /**
@@ -79,8 +80,8 @@ final class JobAccess {
     } finally {
       permissions = callerPermissions;
     }
-    // Records that the batch frees space. A full disk allows its commit only if no other write adds
-    // data.
+    // Count the expiry as freeing space. On a full disk, a batch may commit if some of its writes
+    // free space and none adds data.
     workspace.diskPolicy.recordFieldExpiry();
     trace.recordFieldExpiry(key);
   }

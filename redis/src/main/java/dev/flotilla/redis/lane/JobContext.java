@@ -39,10 +39,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Runs the commands of one job (a Redis command or MULTI block), and serves their handlers as the
- * command context and the view of the selected database. Jobs run in batches, whose workspace holds
- * the loaded keys and buffers the writes. A run that misses (needs data which is not loaded) is
- * discarded, and repeated once the data has been read. Commands are checked against the feature
- * level, the cluster-wide version that enables new formats.
+ * command context and the view of the selected database. Jobs that share keys wait in one queue, a
+ * lane, and run as a batch, whose workspace holds the loaded keys and buffers the writes. A run
+ * that misses (needs data which is not loaded) is discarded, and repeated once the data has been
+ * read. Commands are checked against the feature level, the cluster-wide version that enables new
+ * formats.
  *
  * <p>A job is large if it exceeds the limits of one transaction and therefore locks its keys. Only
  * then does the workspace have a {@code largeJobMemory}, which accounts for the job's memory.
@@ -192,7 +193,8 @@ final class JobContext extends DatabaseView implements CommandContext {
         waits
             ? handleWithBlockingReads(handler, arguments, set, start)
             : handle(handler, arguments, set, start);
-    // Record what the command has removed, which matters under a full storage quota.
+    // Record what the command has removed. A full storage quota rejects jobs that add data, but may
+    // admit one that also removes some.
     quotas.recordCommand(spec, workspace, start);
     if (access.trace != null && !(reply instanceof Reply.Failure)) {
       access.trace.end(spec, arguments, database());
@@ -263,7 +265,8 @@ final class JobContext extends DatabaseView implements CommandContext {
           return reply;
         }
       } catch (RunAborted | RuntimeException e) {
-        // The batch is too large if its jobs together exceed the limits of one commit.
+        // A failure after a miss may be due to the missing data, so read it and retry, unless the
+        // batch's jobs together already exceed the limits of one commit.
         if (!workspace.mustWait() || workspace.isTooLarge()) {
           throw e;
         }

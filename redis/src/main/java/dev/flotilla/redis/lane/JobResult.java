@@ -14,7 +14,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The reply and the other results of one run of a job (a Redis command or MULTI block), apart from
- * its writes. A change revision is the revision at which a key's value or expiry last changed.
+ * its writes. Jobs wait in queues called lanes, and run and commit in batches. A change revision is
+ * the revision at which a key's value or expiry last changed.
  */
 public final class JobResult {
   /** A command's access to a key, whose name includes the database prefix. */
@@ -76,9 +77,10 @@ public final class JobResult {
   }
 
   /**
-   * Returns whether the rest of the pipeline must not run, because the client may send it again. A
-   * client that has stopped sending may have disconnected, and may then resend even a job whose
-   * outcome is unknown.
+   * Returns whether the later commands of the client's pipeline must not run. After a transient
+   * failure, the client may resend the whole pipeline, so they would run twice. The same applies if
+   * this job's outcome is unknown and the client has closed its side of the connection, because it
+   * may resend the pipeline on a new one.
    *
    * @param source the state of the client's connection
    */

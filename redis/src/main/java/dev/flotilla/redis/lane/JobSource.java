@@ -16,7 +16,8 @@ public final class JobSource {
 
   /**
    * The sequence number of the connection's latest command that failed in a way that makes the
-   * client resend its pipeline. The later commands of that pipeline must not run.
+   * client resend its pipeline. The later commands of that pipeline must not run, because they
+   * would take effect before the failed command, and then a second time when they are resent.
    */
   volatile long refusedCommand;
 

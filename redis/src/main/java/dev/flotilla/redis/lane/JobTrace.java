@@ -24,9 +24,10 @@ import org.jspecify.annotations.Nullable;
  * committed write. A trace is kept only if the connection uses CLIENT TRACKING, the job expires
  * hash fields, or keyspace notifications are enabled.
  *
- * <p>Jobs commit together in batches. A key's {@code version} is the batch's latest uncommitted
- * write to it. Its {@code changeRevision} is the revision of its last change before the commit, and
- * {@code committedRevision} the one after the commit, or 0 if unknown.
+ * <p>The jobs of a lane (a queue of jobs that share keys) commit together in batches. A key's
+ * {@code version} is the batch's latest uncommitted write to it. Its {@code changeRevision} is the
+ * revision of its last change before the commit, and {@code committedRevision} the one after the
+ * commit, or 0 if unknown.
  */
 final class JobTrace {
 
@@ -67,9 +68,10 @@ final class JobTrace {
   }
 
   /**
-   * Stores the revisions that the job read and wrote in its result, for client tracking. A read
-   * that observed the batch's last write gets the commit's revision, so that the same commit does
-   * not invalidate it.
+   * Stores the revisions that the job read and wrote in its result. Client tracking invalidates a
+   * client's cached value when the key changes at a higher revision than the one read. A read that
+   * observed the batch's last write already has the committed value, and so gets the commit's
+   * revision.
    */
   @SuppressWarnings("ReferenceEquality") // each write creates a distinct Version
   void fillResult() {
@@ -230,10 +232,10 @@ final class JobTrace {
       return Map.of();
     }
     Map<BatchKey, ChangeNote> notes = new LinkedHashMap<>();
-    // "flotilla export --redis" watches the keys, and uses the notes to distinguish field expiry
-    // from client writes. If a command or the background job that reclaims expired fields has
-    // expired any, a note must therefore list all of its key's events. That is impossible for a key
-    // that a job without a trace has also written.
+    // If hash fields have expired, attach notes even if no Redis client wants them. "flotilla
+    // export --redis" watches the keys, and uses a note's events to tell field expiry from client
+    // writes. A key that a job without a trace has also written gets no such note, because the note
+    // would lack that job's events, and make its write look like mere expiry.
     boolean hasExpiry =
         traces.stream()
             .anyMatch(trace -> trace.hasExpiredFields || trace.job.source.reclaimsExpiredFields);
@@ -263,8 +265,9 @@ final class JobTrace {
   }
 
   /**
-   * Creates an empty note. The note has an origin only if no other connection in the batch has
-   * accessed the key.
+   * Creates an empty note. NOLOOP suppresses the invalidation for the note's origin, which must not
+   * hide another connection's write. So the note has an origin only if no other connection in the
+   * batch has accessed the key.
    */
   private static ChangeNote newNote(BatchKey key, JobSource source, List<JobTrace> traces) {
     Predicate<JobTrace> accessedBySource =

@@ -206,10 +206,11 @@ final class Lane {
   }
 
   /**
-   * Defers a job. Jobs of other connections may overtake it, with two exceptions. Blocking commands
-   * keep their order. And a job whose keys are busy in turn could starve, so {@code
-   * initialBlockers} tracks the keys that have been busy ever since the job was first deferred.
-   * Once none is left, no job may overtake it on any of its keys.
+   * Defers a job. Jobs of other connections may overtake it, with two exceptions. First, blocking
+   * commands keep their order. Second, a job with several keys must not starve because overtaking
+   * jobs always keep one of those keys busy. So {@code initialBlockers} tracks the keys that have
+   * been busy ever since the job was first deferred. Once each key has been free at some point, no
+   * job may overtake it on any of its keys.
    */
   private void defer(Job job, Assignment blocker) {
     barriers = deferred.isEmpty() ? new LinkedHashMap<>() : barriers;
@@ -229,7 +230,8 @@ final class Lane {
 
   /**
    * Marks the jobs that have waited for a batch that kept failing. A marked job is cancelled if its
-   * client has disconnected, because the client has probably resent the command.
+   * client has disconnected, because the client has probably timed out and resent the command on a
+   * new connection, so that it would run twice.
    */
   void markJobsDelayed(boolean batchHasStalled) {
     (batchHasStalled ? deferred : queue).forEach(job -> job.delayed = true);

@@ -311,8 +311,9 @@ final class LaneBatch implements RetryPolicy {
 
   /**
    * Returns whether to keep waiting for an in-doubt commit, as MULTI blocks and blocking commands
-   * do. If one job waits, all do: after a TIMEOUT their clients would write again, and a later
-   * retry of this commit could overwrite those writes.
+   * do. If one job waits, all do, because the commit that is being retried contains the writes of
+   * all jobs. If another job failed with TIMEOUT, its client could write the key again, and a later
+   * retry could overwrite that newer value.
    */
   @Override
   public boolean awaitsOutcome() {

@@ -79,7 +79,10 @@ public final class LaneContext {
 
   final PageCache pageCache;
 
-  /** The read cache, which is kept current by roll calls (ReadIndex-style quorum checks). */
+  /**
+   * The read cache, named after the requests (roll calls) with which it asks the groups which keys
+   * have changed.
+   */
   final RollCalls recordCache;
 
   /**

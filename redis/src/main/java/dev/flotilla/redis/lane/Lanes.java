@@ -113,8 +113,9 @@ final class Lanes {
 
   /**
    * Delays the lane's next batch until most clients of the previous batch have sent their next
-   * command. Otherwise the clients of a hot key would form two alternating halves, and need two
-   * commits instead of one.
+   * command. Otherwise the batch would start with only the clients that queued during the previous
+   * commit. A hot key's clients would then take turns in two halves, and need two commits instead
+   * of one.
    */
   void linger(Lane lane, int returningClients, long batchNanos) {
     long nanos = Math.min(MAX_LINGER_NANOS, batchNanos / 3);

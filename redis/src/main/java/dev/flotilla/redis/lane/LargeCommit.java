@@ -113,9 +113,10 @@ final class LargeCommit {
    * Returns the Put that identifies the key of a staged page. Pages are stored as parts (numbered
    * sub-records) of their key.
    *
-   * <p>A group normally rejects writes when its disk or a storage quota is full. Like every write
-   * here, the Put is exempt from the first rule if the job frees space, and from the second if the
-   * balancer has already checked the job against that quota.
+   * <p>A group normally rejects writes when its disk or a storage quota is full. {@code
+   * withDiskAndQuotaExemptions} flags a write as allowed on a full disk if the job frees space
+   * overall, and as allowed under a full quota if this balancer has already checked the whole job
+   * against that quota.
    */
   private Command template(BatchKey key) {
     Put whole = CommitPlan.operationWithoutEdits(key, null).getPut();
@@ -132,9 +133,10 @@ final class LargeCommit {
 
   /**
    * Adds a write to a Pub/Sub message log: a head key that subscribers watch, and further keys for
-   * the remaining chunks of a large value. Subscribers need all chunks in one Raft log entry, which
-   * only the Commit request guarantees. The logs of sharded channels in other slots are written
-   * outside that request, and are therefore limited to one chunk.
+   * the remaining chunks of a large value. All chunks must be written in one Raft log entry, so
+   * that subscribers receive the value whole. The Commit request is one entry, but carries only the
+   * log in the slot of {@code MessageLog.HEAD}. Sharded channels have logs in other slots, whose
+   * writes may be split across entries, and are therefore limited to one chunk.
    */
   private void addMessages(Command put) {
     ByteString name = put.getPut().getKey();

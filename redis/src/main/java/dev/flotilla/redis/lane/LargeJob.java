@@ -71,9 +71,10 @@ final class LargeJob {
 
   /**
    * Whether the job publishes Pub/Sub messages, which it does by writing them to a key that the
-   * balancers watch ({@code MessageLog.HEAD}). Subscribers need the messages in one log entry, and
-   * only the request that stores the commit decision guarantees that. The decision must therefore
-   * be stored in that key's slot, which becomes the primary slot, or "anchor".
+   * balancers watch ({@code MessageLog.HEAD}). The messages must be written in one Raft log entry,
+   * whereas a large job's writes are spread over many. They are therefore sent with the single
+   * request that stores the commit decision. That request goes to the transaction's primary slot
+   * ("anchor"), which must then be the slot of that key.
    */
   private boolean publishes;
 
@@ -87,8 +88,8 @@ final class LargeJob {
     this.startNanos = context.nanoTime();
     // Run on the thread pool for long jobs.
     job.tier = ExecutionTier.LONG_WORKER;
-    // Do not store the job's scripts for EVALSHA: that would keep the list of scripts, which all
-    // clients share, locked.
+    // Do not store the job's scripts for EVALSHA. Storing one writes a list of scripts that all
+    // clients share, which would stay locked until this long job ends.
     job.skipsScriptStorage |= job.runsScript;
   }
 

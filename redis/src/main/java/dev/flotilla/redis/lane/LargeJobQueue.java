@@ -50,8 +50,9 @@ final class LargeJobQueue {
         new QueuedJob(
             batch, batch.jobs().getFirst(), /* needsAllMemory= */ false, context.nanoTime()));
     if (isActive) {
-      // Count the wait as a failed attempt. If the client disconnects once its batch has been
-      // failing for some time, it has probably resent the command, so the job is cancelled.
+      // Count the wait as a failed attempt, so that dropCancelled() drops the job if the wait is
+      // long and the client disconnects. That client has probably timed out and resent the command,
+      // which would run twice.
       batch.deadline.recordFailure();
     } else {
       runNext(context.nanoTime());

@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists and counts the keys of one Redis database for a running job (a command or MULTI block),
- * with the uncommitted writes of the job's batch (the jobs that commit together) applied on top.
- * Jobs run against data that was fetched beforehand. If a listing is missing, it is requested, and
- * the batch's execution is discarded and repeated later.
+ * with the uncommitted writes of the job's batch (the jobs from one queue, called a lane, that
+ * commit together) applied on top. Jobs run against data that was fetched beforehand. If a listing
+ * is missing, it is requested, and the batch's execution is discarded and repeated later.
  */
 final class ListedKeys implements DatabaseKeys {
   private static final ByteString MATCH_ALL = ByteString.copyFromUtf8("*");

@@ -85,8 +85,8 @@ final class LockingReader {
 
   /**
    * Locks and reads the keys that the job has requested in {@link #reads} but not received yet.
-   * Internal keys outside the Redis databases, such as stored scripts, are not locked, because all
-   * clients share them.
+   * Internal keys outside the Redis databases, such as stored scripts, are not locked, because a
+   * lock on a script would block every other client that calls it.
    */
   CompletableFuture<?> read() {
     return lock(reads.pendingKeys().stream()

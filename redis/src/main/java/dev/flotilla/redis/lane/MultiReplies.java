@@ -6,8 +6,9 @@ import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.EngineErrors;
 
 /**
- * Tracks and limits the memory of a MULTI's replies, which are all retained until the last command
- * has finished.
+ * Tracks and limits the memory of a MULTI's replies while a lane (a queue that executes Redis
+ * commands in batches) runs the MULTI. All replies are retained until the last command has
+ * finished.
  */
 public final class MultiReplies {
   /**

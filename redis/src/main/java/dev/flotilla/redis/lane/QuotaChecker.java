@@ -27,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  * JobGrowth}. A full quota admits any job that also removes data. An <i>overfull</i> quota, which
  * has kept growing despite these checks, does not make that exception.
  *
- * <p>The batch's workspace holds its keys, buffered writes and current job number. A {@link
- * BatchKey} has the item that was read as {@code stored}, and the batch's uncommitted write, if
- * any, as {@code version}.
+ * <p>A batch comes from a lane (a queue of jobs that share keys). The batch's workspace holds its
+ * keys, buffered writes and current job number. A {@link BatchKey} has the item that was read as
+ * {@code stored}, and the batch's uncommitted write, if any, as {@code version}.
  */
 final class QuotaChecker {
   static final QuotaChecker NONE = new QuotaChecker(Map.of());
@@ -53,7 +53,8 @@ final class QuotaChecker {
   /**
    * Records what a command has removed, and must be called after each command. Only commands
    * flagged {@code ALLOWED_ON_FULL_DISK} count: writes that are not expected to add data, such as
-   * DEL, LPOP and LMOVE. Otherwise an XADD that also trims its stream could bypass a quota.
+   * DEL, LPOP and LMOVE. If an XADD that also trims its stream counted as a removal, a full quota
+   * would admit it however much it adds.
    */
   void recordCommand(CommandSpec command, BatchWorkspace workspace, WriteBuffer.Savepoint start) {
     if (!fullQuotas.isEmpty() && command.has(CommandFlag.ALLOWED_ON_FULL_DISK)) {

@@ -29,13 +29,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The completed and pending reads of one optimistic attempt to execute and commit a batch of jobs
- * (Redis commands or MULTI blocks). A read fetches a key listing, or a key's record and some of its
- * parts (numbered sub-records, such as the pages of a collection's B+tree). A speculative read uses
- * a possibly stale cached record, which the commit must validate. Only one thread may use a read
- * set at a time.
+ * (Redis commands or MULTI blocks) from a lane (a queue of jobs that share keys or connections). A
+ * read fetches a key listing, or a key's record and some of its parts (numbered sub-records, such
+ * as the pages of a collection's B+tree). A speculative read uses a possibly stale cached record,
+ * which the commit must validate. Only one thread may use a read set at a time.
  *
- * <p>Keys expire by the clock of their Raft group, which every read reports. A key's change
- * revision is that of the last change to its value or expiry.
+ * <p>Keys expire by the clock of their Raft group, which every read reports unless it is
+ * speculative. A key's change revision is that of the last change to its value or expiry.
  */
 final class ReadSet {
   /** The maximum total size of the values, parts and listed key names of one batch. */
@@ -107,8 +107,8 @@ final class ReadSet {
   }
 
   /**
-   * Evicts all pages if their total size exceeds {@code maxBytes}. Reading them again is safe only
-   * if their keys are locked.
+   * Evicts all pages if their total size exceeds {@code maxBytes}. Their keys must be locked, or a
+   * page could change before it is read again.
    */
   void dropPagesAbove(long maxBytes) {
     if (pageBytes > maxBytes) {
@@ -202,8 +202,8 @@ final class ReadSet {
   }
 
   /**
-   * Requests a read that reports a group's clock. Speculatively read keys are read again, because
-   * the clocks of their groups decide their expiry.
+   * Requests a read that reports a group's clock. After speculative reads, which report no clock,
+   * the same keys are read again, because each key expires by the clock of its own group.
    */
   void requestClock() {
     if (pendingKeys.isEmpty()) {
@@ -233,9 +233,9 @@ final class ReadSet {
 
   /**
    * Serves pending reads speculatively, and returns whether any was served. If some key is not
-   * cached, a request is needed anyway, and reads the other keys too. A record that this balancer
-   * has just committed is used even then, because the two-phase commit may still hold the key's
-   * lock, for which a read would wait.
+   * cached, a request is needed anyway, so the cached keys are left to that request too. The
+   * exception is a key that this balancer has just committed: its two-phase commit may still hold
+   * the key's lock, and the request would have to wait for the unlock.
    */
   boolean speculate(SpeculativeReads speculativeReads, long nowNanos) {
     int before = pendingKeys.size();

@@ -1,8 +1,9 @@
 package dev.flotilla.redis.lane;
 
 /**
- * Limits the total memory of a balancer's read sets. A read set is the data that one batch of Redis
- * commands has fetched from the nodes.
+ * Limits the total memory of a balancer's read sets. Redis commands that share keys wait in one
+ * queue (a lane), and run in batches. A read set is the data that one batch has fetched from the
+ * nodes.
  */
 public final class ReadSetMemory {
   public static final long MAX_BYTES = 2 * ReadSet.MAX_BYTES;

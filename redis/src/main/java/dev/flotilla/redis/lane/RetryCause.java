@@ -4,8 +4,8 @@ import dev.flotilla.client.routing.LatencyPhase;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The reason why an attempt to execute a batch of Redis commands had no effect and may be retried.
- * The cause determines the maximum backoff.
+ * The reason why an attempt to execute a batch from a lane (a queue of Redis commands that share
+ * keys or connections) had no effect and may be retried. The cause determines the maximum backoff.
  */
 enum RetryCause {
   /** A key has changed since it was read. */

@@ -82,9 +82,9 @@ final class SharedCommit implements RetryPolicy {
   }
 
   /**
-   * Returns whether a batch can be added to the transaction. Two batches must not share a key: each
-   * batch caches the values that it wrote with their revision, and both writes would get the same
-   * revision, so the overwritten value would seem current.
+   * Returns whether a batch can be added to the transaction. Two batches must not share a key,
+   * because both writes would get the same revision. The first batch would cache its overwritten
+   * value with that revision, and a later revision check would accept the value as current.
    */
   boolean accepts(Member member) {
     return ops.size() + member.ops.size() <= MAX_OPS
@@ -107,8 +107,9 @@ final class SharedCommit implements RetryPolicy {
   void sendTransaction(LaneContext context, Runnable onNotCommitted) {
     failsFast = members.size() > 1;
     // The lanes already order commits that share keys, so "ordered" tells the router not to queue
-    // them again. A batch may reserve contended keys at their leaders, which then reject younger
-    // batches' writes to them. The transaction carries the first batch's reservation ID (owner).
+    // them again. To avoid starvation, a batch may reserve keys at their leaders, which then reject
+    // writes from batches that started later. The "owner" is the batch's ID and start time for that
+    // check, and a shared transaction uses the first batch's.
     KvRequest request = KvRequest.Txn.ordered(ops, members.getFirst().batch.reservations.owner);
     var _ =
         context

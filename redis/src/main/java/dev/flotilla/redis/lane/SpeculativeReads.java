@@ -13,15 +13,18 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lets a batch of Redis commands skip its reads by supplying possibly stale records, from the read
- * cache or from this balancer's latest commits. The records are not confirmed by a roll call (the
- * cache's ReadIndex-style quorum check), so the batch's commit must validate each record that it
- * uses.
+ * cache or from this balancer's latest commits. The batch's commit must then validate that each
+ * record it used is still current. Batches are formed from lanes, which are queues of commands that
+ * share keys.
  */
 final class SpeculativeReads {
   private static final int MAX_CONFLICTS = 512;
   private static final long CONFLICT_TTL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** The balancer's read cache. */
+  /**
+   * The balancer's read cache. Its class is named after the quorum checks that confirm its records
+   * for linearizable reads; speculative reads skip those checks.
+   */
   private final RollCalls cache;
 
   /** The time of each key's most recent conflict with another writer, oldest first. */
@@ -32,8 +35,10 @@ final class SpeculativeReads {
   }
 
   /**
-   * Returns the cached record, or null if the key is uncached, contended or internal. Validating an
-   * internal key, such as a stored script, would add its Raft group to every commit.
+   * Returns the cached record, or null if the key is uncached, contended or internal. Internal
+   * keys, such as stored scripts, are excluded because a commit must contact the Raft group of each
+   * record that it validates. Every commit that uses a script would then involve the group that
+   * stores the script.
    */
   @Nullable CachedRecord lookup(ByteString key, long nowNanos) {
     boolean isContended = lastConflict(key, nowNanos) != null;

@@ -19,7 +19,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Buffers the writes of one execution of a batch of jobs that commit together. A job is a Redis
- * command or MULTI block. An undo log with savepoints can roll back a command or a whole job.
+ * command or MULTI block, and a batch is taken from one lane (a queue of jobs that share keys). An
+ * undo log with savepoints can roll back a command or a whole job.
  *
  * <p>A {@link BatchKey} holds a key's stored state and its uncommitted version. A write changes a
  * key or one of its parts, which are numbered sub-records such as B+tree pages.

@@ -190,7 +190,6 @@ public final class LargeAttempt {
 
   private StepRequest request(LargeStep.Builder step, int slot) {
     requireLocks();
-    // The last argument says whether the response may be large.
     return StepRequest.of(Command.newBuilder().setLargeStep(step), slot, /* largeAnswer= */ false);
   }
 
@@ -292,7 +291,7 @@ public final class LargeAttempt {
           throw new AttemptFailure(
               AttemptFailure.Kind.REFUSED, "one of its keys has stayed locked");
         }
-        // Request the locks that were not granted again after a pause.
+        // After a pause, retry the locks that were not granted.
         result.getWaitingOpsList().forEach(index -> postpone(chunk.get(index)));
         return super.accept(chunk, result);
       }
@@ -409,9 +408,10 @@ public final class LargeAttempt {
             .setKeep(Keep.KEEP_OUTCOME)
             .setPart(Part.newBuilder().addAllOps(ops).setLarge(true))
             .addAllLocks(locks(/* commits= */ true));
-    // A dedicated client session deduplicates retries of the Commit, even after the nodes' lock
-    // resolver (a background task that finishes abandoned transactions) has deleted the record of
-    // the commit decision. With KEEP_OUTCOME, the session stores the status but not the results.
+    // If the Commit's response is lost, the nodes' lock resolver (a background task that finishes
+    // abandoned transactions) may apply the intents and delete the commit decision before the retry
+    // arrives. The retry must still learn that the attempt committed, so the Commit gets a unique
+    // client id, under which the group stores the response. KEEP_OUTCOME stores only its status.
     Command.Builder command =
         Command.newBuilder()
             .setCommit(commit)

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.SequencedMap;
 
 /**
- * Value prediction for one run of a script that executes under two-phase locking. A run that needs
- * unread keys is discarded, and repeated after those keys are locked and read. A script that loops
- * over many keys often fails at the first unread one, so its keys would be locked one per run.
- * Given the reply that the same command produced for an earlier key, the script continues and
- * reveals many keys instead.
+ * Value prediction for one run of a script that executes under two-phase locking. Keys that have
+ * not been read appear absent to the script. A run that uses such keys is discarded, and repeated
+ * after they are locked and read. A script that loops over many keys often fails at the first
+ * unexpected nil reply, so each run would discover only one more key. Given the reply that the same
+ * command produced for an earlier key, the script continues and reveals many keys instead.
  *
  * <p>A run with predicted replies is always discarded, so a misprediction only locks keys
  * unnecessarily.

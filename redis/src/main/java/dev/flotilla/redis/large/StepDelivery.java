@@ -152,8 +152,9 @@ abstract class StepDelivery<T> {
 
   /**
    * Returns the pause after a heavy step: half the step's duration, less the network round-trip
-   * time. The leader responds before the followers have applied the step, so without a pause they
-   * would fall behind, and delay the groups that their nodes lead.
+   * time. The leader responds before the followers have applied the step. Without a pause, steps
+   * would pile up on the followers' nodes, and delay the requests of the other groups that those
+   * nodes lead.
    */
   private long pauseAfter(long stepNanos) {
     return Math.clamp(stepNanos / 2 - router.wanRttNanos(), 0, MAX_PAUSE_NANOS);

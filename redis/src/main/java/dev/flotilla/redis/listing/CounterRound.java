@@ -155,8 +155,9 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
       }
       KeyspaceCount count = counted.count();
       if (counted.epoch() != epoch) {
-        // A slot migration may have brought in older locks, with timestamps from another group's
-        // clock.
+        // Set the cutoff at the first response, and again after a slot migration. The locks that
+        // arrive with a slot carry timestamps from another group's clock, so they may be above the
+        // previous cutoff although they predate the round.
         epoch = counted.epoch();
         // The group's time as of its last applied log entry.
         lockCutoffMillis = count.getAppliedMillis();
@@ -171,8 +172,8 @@ final class CounterRound implements EpochRound.GroupQuery<KvAnswer> {
     }
 
     /**
-     * Returns whether to keep polling. A long scan or lock must end the round before the timeout
-     * does, because a timeout would hide the cause.
+     * Returns whether to keep polling. Polling stops at half the timeout, so that the round reports
+     * the unfinished scan or the lock as the cause of its failure, instead of a mere timeout.
      */
     private boolean hasTimeLeft() {
       return elapsedNanos() < options.timeoutNanos() / 2;

@@ -319,8 +319,9 @@ public final class DatabaseListing {
             if (answer instanceof KvAnswer.Keys page) {
               retryPolicy.recordProgress();
               boolean outOfTime = environment.ticker().nanoTime() - startNanos >= skipNanos;
-              // A page counts as full if it was filtered or the time limit has passed, so that one
-              // call of SCAN does bounded work.
+              // The groups may have examined many keys that they filtered out or skipped as
+              // expired. So count the whole requested page against the limit if there is a filter
+              // or the time is up, which bounds the work of one SCAN call.
               result.examined += infix.isEmpty() && !outOfTime ? page.keys().size() : keys;
               onPage(page);
             } else {

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>The upper bits of a cursor identify its scan, and are inherited from the previous cursor. A
  * balancer can therefore tell which of its cursors a scan has moved past, even if another balancer
- * served the calls in between.
+ * served the calls in between. Those cursors are deleted first.
  */
 final class ScanCursors {
   /**

@@ -34,10 +34,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Implements the Redis commands FCALL and FUNCTION. A function runs with the permissions of its
- * caller, so changing a library requires write permission on the internal key that stores all
- * libraries. Loading a library may begin on a thread for short tasks, and is restarted on another
- * thread if it takes too long.
+ * Implements the Redis commands FCALL and FUNCTION. A function runs with the permissions of the
+ * user who calls it, so whoever can replace its code can act as that user. Changing a library
+ * therefore requires write permission on the internal key that stores all libraries. Loading a
+ * library may begin on a thread for short tasks, and is restarted on another thread if it takes too
+ * long.
  */
 public final class FunctionCommands {
 

@@ -31,8 +31,8 @@ record LuaLibrary(ByteString source, LuaCode code) {
     String lua = text.substring(Math.max(0, text.indexOf('\n')));
     try {
       // Copy the source, so as not to retain a larger buffer of which it may be a slice. The budget
-      // limits the compiler's CPU and memory. Its argument is the last id given to a Lua object, of
-      // which there are none yet.
+      // limits the compiler's CPU and memory. The budget also numbers the Lua objects, starting
+      // after 0.
       return new LuaLibrary(
           ScriptText.bytes(text), LuaCompiler.compile(lua, "@user_function", new LuaBudget(0)));
     } catch (LuaError e) {

@@ -171,8 +171,8 @@ public final class ScriptCommands {
   }
 
   private Reply exists(CommandContext context, List<ByteString> arguments) {
-    // Each lookup recomputes the stored script's SHA-1 to detect tampering, so each distinct hash
-    // is looked up only once.
+    // A lookup is expensive, because it recomputes the stored script's SHA-1 to detect tampering.
+    // So each distinct hash is looked up only once.
     LinkedHashMap<String, Boolean> known = new LinkedHashMap<>();
     List<Reply> found = new ArrayList<>();
     for (ByteString argument : arguments.subList(2, arguments.size())) {

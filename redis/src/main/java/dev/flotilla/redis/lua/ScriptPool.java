@@ -102,7 +102,8 @@ final class ScriptPool {
   private void release(String sha) {
     List<ByteString> pools = read(poolsKey(sha), NAME_BYTES);
     pools.remove(name);
-    // Drop stale references, which a list leaves behind when it expires.
+    // A pool's list can expire while the script's record still names that pool. Drop such pools, or
+    // they would prevent the script's deletion.
     while (!pools.isEmpty() && !listContains(pools.getLast(), sha)) {
       pools.removeLast();
     }
@@ -110,8 +111,8 @@ final class ScriptPool {
       records.delete(poolsKey(sha));
       // peek() reads the record's metadata without its value.
       ItemSummary script = records.peek(scriptKey.apply(sha));
-      // Keep a script that would outlive this pool's retention period: it was stored by release
-      // 0.4, which has no pools.
+      // This pool cannot have set an expiry beyond its retention period. A script with such an
+      // expiry was stored by release 0.4, which has no pools, and is kept.
       if (script != null && script.expiresAtMillis() <= context.now() + retentionMillis) {
         records.delete(scriptKey.apply(sha));
       }

@@ -95,9 +95,9 @@ final class ScriptStore {
     } else if (entry == null || !(context.isDiscarded() || generation.equals(entry.generation))) {
       return null;
     }
-    // If the record has not been fetched from the cluster yet, this run of the command is discarded
-    // and repeated. The cached script still runs, so that its keys are read together with the
-    // record.
+    // If the record has not been fetched from the cluster yet, this run of the command is
+    // discarded, and repeated after the fetch. Running the cached script anyway reveals the keys
+    // that it needs, so that one round trip fetches both them and the record.
     ensureStored(context, entry, LOAD_RETENTION_MILLIS);
     return entry.script;
   }
@@ -159,15 +159,17 @@ final class ScriptStore {
     } else if (remainingMillis < retentionMillis / 2) {
       context.internalKeys().expire(key, now + retentionMillis);
     } else if (isInPool) {
-      // Commands commit in batches, and see the earlier writes of their batch. A record with its
-      // full TTL remaining may be such an uncommitted write, which can still be lost.
+      // Trust the cached script only if its record is committed. Commands commit in batches, and
+      // see the earlier writes of their batch. A record with its full TTL remaining may be such a
+      // write, which is lost if the batch fails.
       if (remainingMillis != EVAL_RETENTION_MILLIS && remainingMillis != LOAD_RETENTION_MILLIS) {
         trust(context, entry);
       }
       return;
     } else {
-      // This no-op write makes the commit check that an eviction from another pool has not just
-      // deleted the record.
+      // The script is stored, but not in this pool yet. A concurrent eviction from another pool may
+      // delete the record, and this pool would then list a missing script. The no-op write makes
+      // the commit detect that conflict.
       context.internalKeys().expire(key, item.expiresAtMillis());
     }
     pool.add(entry.sha, entry.source.size());

@@ -78,8 +78,8 @@ public final class Broker {
   /**
    * Returns a future that the command must wait for before it runs, or null if there is none. The
    * wait takes at most a few seconds. PUBLISH waits for the SUBSCRIBE and UNSUBSCRIBE commands on
-   * its channel that this balancer has received but not yet confirmed. A command that counts
-   * subscribers waits for the other balancers' counts.
+   * its channel that this balancer has received but not yet confirmed, so that the message cannot
+   * overtake them. A command that counts subscribers waits for the other balancers' counts.
    */
   public @Nullable CompletableFuture<?> prerequisiteOf(
       CommandSpec spec, List<ByteString> arguments) {

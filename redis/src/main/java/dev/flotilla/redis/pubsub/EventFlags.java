@@ -14,8 +14,9 @@ public record EventFlags(String letters) {
   private static final String CANONICAL_ORDER = ALIAS_A_LETTERS + "nKE";
 
   /**
-   * The value that CONFIG GET reports while the setting is unset. Client libraries that see this
-   * value do not try to change the setting.
+   * The value that CONFIG GET reports while the setting is unset. It names more events than {@link
+   * #UNSET} enables, because some client libraries would otherwise send CONFIG SET to enable the
+   * events that they need.
    */
   public static final String UNSET_TEXT = "Egx";
 

@@ -126,7 +126,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
   public void onEvents(List<Event> changes) {
     EventFlags flags = setting.flags();
     // The keyevent channel for del reports every deleted key, even if notify-keyspace-events does
-    // not ask for it. In that case the end of the loop sends the message.
+    // not ask for it. If it does not, the loop's last if statement sends that message.
     boolean delEnabled = flags.has('E') && flags.has(KeyEvent.DEL.flag());
     for (Event change : changes) {
       ByteString key = change.getKv().getKey();
@@ -155,7 +155,8 @@ final class KeyEvents implements OnDemandWatch.Listener {
     if (change.hasNote()) {
       return ChangeNote.decode(change.getNote()).events();
     }
-    // A "noted" change is followed by a separate watch event that carries its note.
+    // A "noted" change is followed by a separate watch event that carries its note. Inferring
+    // events here too would report the write twice.
     if (change.getNoted()) {
       return List.of();
     }
@@ -188,7 +189,6 @@ final class KeyEvents implements OnDemandWatch.Listener {
    */
   @Override
   public void onInterrupted() {
-    // With false, the subscribers of sharded channels are left out.
     for (Subscriber subscriber : subscriptions.all(/* isSharded= */ false)) {
       if (subscriber.topics().stream().anyMatch(KeyEvents::canMatch)) {
         subscriber.disconnectForMissedMessages();

@@ -132,8 +132,8 @@ final class MessageFeed implements OnDemandWatch.Listener {
           reading = false;
           if (answer instanceof KvAnswer.Committed read) {
             for (int i = 0; i < heads.size(); i++) {
-              // If the log has no subscribers, skip ahead instead of waiting: the watch may have
-              // started after its last message.
+              // If the log has no subscribers, count its messages so far as delivered. The watch
+              // may have started after the last of them, and would then never report this revision.
               (subscriptions.listensTo(heads.get(i)) ? targetRevisions : delivered)
                   .merge(heads.get(i), read.results().get(i).getRevision(), Math::max);
             }
@@ -184,7 +184,8 @@ final class MessageFeed implements OnDemandWatch.Listener {
   @Override
   public void onInterrupted() {
     subscriptions.all(isSharded).forEach(Subscriber::disconnectForMissedMessages);
-    // The revisions read for these callers may precede the point at which the watch restarts.
+    // Read the heads again for these callers. The watch may restart after the revisions that they
+    // wait for, and would then never report those revisions.
     queued.addAll(active);
     active = List.of();
   }

@@ -18,14 +18,15 @@ import java.util.concurrent.TimeUnit;
  * The storage format of published messages. All messages of one batch (the Redis commands that
  * commit as one transaction) form one value of the <i>head</i> key {@code redis/{pubsub}#0}. A
  * value that is too large continues in {@code #1} and so on. Balancers watch these keys and deliver
- * each written value to their subscribers, so a batch may overwrite the previous value.
+ * the messages to their subscribers. A watch reports every write, so overwriting the previous value
+ * loses no message.
  *
  * <p>Because all channels share one head, messages are ordered across channels, and a watch that
  * has reached the head's current revision has seen all of them. The head is the primary key of each
  * two-phase commit that writes it. The primary key is written in the same step as the commit
  * decision, so the head is never locked, and a message becomes visible exactly at the commit point.
- * Channel permissions apply to other keys ({@link #permissionKey}), so they grant no access to the
- * head.
+ * Channel permissions are checked on separate keys ({@link #permissionKey}), so that access to one
+ * channel does not expose the head, which has the messages of all channels.
  *
  * <p>Sharded channels have one such log per slot, with the head {@code redis/shards/{SLOT}#0}.
  * Their messages are therefore spread over all groups, and are ordered only within a slot.
@@ -66,7 +67,8 @@ public final class MessageLog {
   }
 
   /**
-   * Returns the writes that publish the messages. These writes must come first in the transaction.
+   * Returns the writes that publish the messages. These writes must come first in the transaction,
+   * which makes the head its primary key.
    *
    * @param maxValueBytes the size above which a value is split into chunks
    */

@@ -42,8 +42,9 @@ public final class NotificationSetting {
 
   /**
    * The stored flags, or null if the setting is unset. In that case the defaults {@link
-   * EventFlags#UNSET} apply. Clients are shown the broader {@link EventFlags#UNSET_TEXT}, because
-   * some client libraries would otherwise send CONFIG SET to enable the events that they need.
+   * EventFlags#UNSET} apply. CONFIG GET then reports {@link EventFlags#UNSET_TEXT}, which names
+   * more events, because some client libraries would otherwise send CONFIG SET to enable those
+   * events.
    */
   private volatile @Nullable EventFlags stored;
 

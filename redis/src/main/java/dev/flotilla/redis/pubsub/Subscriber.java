@@ -37,8 +37,8 @@ public final class Subscriber {
     TOO_MUCH_UNREAD,
     PERMISSION_LOST,
     /**
-     * A subscription could not be started in time. After an error reply, the client would either
-     * keep listening without a subscription or terminate.
+     * A subscription could not be started in time. An error reply would not do: clients either
+     * ignore it and keep listening without a subscription, or terminate.
      */
     SUBSCRIBE_TIMEOUT
   }

@@ -203,7 +203,8 @@ public final class JobGrowth {
         drains |= !flows.addAndFindCycle(entry.getKey(), targets);
       }
       if (isShorter) {
-        // An element's size doubles when it moves to a sorted set, which stores it in two trees.
+        // The changes are negative, so this raises the allowance. The removed bytes count twice,
+        // because the elements may move to a sorted set, which stores each in two trees.
         allowedBytes -= BOOKKEEPING_BYTES * change.elements + 2 * change.bytes;
       }
     }

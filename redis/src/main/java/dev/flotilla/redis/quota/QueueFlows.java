@@ -21,7 +21,8 @@ import java.util.function.LongSupplier;
  */
 public final class QueueFlows {
   /**
-   * The size above which the graph is cleared. A cycle is detected again after two trips around it.
+   * The size above which the graph is cleared. A cycle is detected again after two trips around it:
+   * the first adds its keys as vertices, and the second adds the edges.
    */
   private static final int MAX_BYTES = 256 << 10;
 

@@ -178,9 +178,10 @@ public final class DumpCommands {
                 // exempt, because the reader already limits its size.
                 context.limits().checkWriteSize(elements.isEmpty() ? 0 : size[0]);
                 if (context.limits().isLarge()) {
-                  // The decoded elements are briefly in memory together with the payload and the
-                  // B+tree pages. Subtracting a third of the payload's size lets an uncompressed
-                  // payload of 64 MiB fit with 1 GiB of memory.
+                  // Charge the decoded elements to the command's memory budget. They share the heap
+                  // with the payload and the B+tree pages only briefly, so a third of the payload's
+                  // size is discounted. That lets a balancer with 1 GiB of memory restore an
+                  // uncompressed payload of 64 MiB.
                   context.limits().checkElementLimits(elements.size(), size[0] - bytes.size() / 3);
                 }
               }

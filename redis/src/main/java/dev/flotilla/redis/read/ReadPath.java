@@ -98,7 +98,7 @@ public final class ReadPath {
     private final Listener listener;
 
     Reads(List<Invocation> commands, int database, Listener listener) {
-      // True requests an atomic read, which sees all groups at the same instant.
+      // An atomic lookup sees all groups at the same instant.
       super(keysOf(commands), /* atomic= */ true);
       this.commands = commands;
       this.database = database;

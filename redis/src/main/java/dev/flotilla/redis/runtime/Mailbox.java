@@ -35,9 +35,9 @@ public final class Mailbox implements Executor {
   }
 
   /**
-   * Sends the message without waiting for the end of the loop iteration. A message that unblocks or
-   * unsubscribes a client thus arrives before any that a later command causes, even from another
-   * loop.
+   * Sends the message without waiting for the end of the loop iteration, so that no later message
+   * from another loop can overtake it. For example, a message that cancels a client's BLPOP must
+   * arrive before a later push from another connection, or the BLPOP would still take the element.
    */
   public void executeAndFlush(Runnable message) {
     messages.add(message);

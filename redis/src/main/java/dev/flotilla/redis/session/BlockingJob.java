@@ -117,8 +117,9 @@ final class BlockingJob implements Waiter.Command {
   void start(boolean expectsToBlock, IdlePops.@Nullable Signature signature) {
     ticket = context.waiters().newTicket();
     startNanos = context.environment().nanoTime();
-    // An XREAD with $ (the stream's last ID) on few keys is not a probe. It thus shares a lane with
-    // the writers of its keys, and resolves $ before an XADD that arrives just after it.
+    // An XREAD with $ (the stream's last ID) on few keys is not a probe, so that it shares a lane
+    // with the writers of its keys. Otherwise an XADD that arrives just after the XREAD could run
+    // first, and the XREAD would take the new entry as $ and never return it.
     isProbe = expectsToBlock && (command.keys().size() > FEW_KEYS || !arguments.contains(LAST_ID));
     if (signature == null) {
       submitToLane(this::onResult);
@@ -136,7 +137,6 @@ final class BlockingJob implements Waiter.Command {
     IdlePops.PopGroup existing = idle.find(signature);
     if (existing != null && existing.emptyResult != null && !unblocked) {
       popGroup = existing;
-      // False records that this pop has not read its keys; see isConfirmed().
       existing.add(park(existing.emptyResult), /* hasRead= */ false);
       return;
     }
@@ -193,8 +193,8 @@ final class BlockingJob implements Waiter.Command {
       arguments = unserved.retryArguments();
       IdlePops.Signature shared = signature;
       Waiter parked = park(result);
-      // BLMOVE cannot join a group: it waits for only one of its keys, and signatures ignore key
-      // order.
+      // BLMOVE cannot join a group. Signatures ignore key order, so a move from a to b would count
+      // as equivalent to one from b to a, although each waits only for its source.
       if (shared != null && unserved.condition().keys().equals(command.keys())) {
         popGroup = context.idlePops().getOrCreate(shared, command, database);
         popGroup.emptyResult = result;

@@ -151,12 +151,9 @@ final class CommandDispatcher {
   private void run(PendingCommand command, Invocation call, boolean mayBypassLanes) {
     Consumer<JobResult> onResult =
         result -> {
+          // Retry a command such as PING, which failed only because it was batched with others.
           if (!call.spec().needsCluster() && result.outcome().isTransientFailure()) {
-            run(
-                command,
-                call,
-                /* mayBypassLanes= */ false); // retry: a PING must not fail just because its batch
-            // did
+            run(command, call, /* mayBypassLanes= */ false);
           } else {
             complete(command, result, result.reply(), /* sentAlone= */ false);
           }
@@ -203,14 +200,15 @@ final class CommandDispatcher {
     CommandOutcome outcome =
         isResultReply ? result.outcome() : CommandOutcome.ANSWERED.unlessTransient(reply);
     // The error LOADING makes Celery and RQ workers reconnect, whereas TRYAGAIN makes them exit.
-    // They then resend the pipeline, so shouldReconnect requires that none of its commands has
-    // accessed a key (see recordKeyAccess).
+    // After LOADING they resend the whole pipeline, so its completed commands would run twice.
+    // shouldReconnect therefore requires that none of them has accessed a key (see
+    // recordKeyAccess).
     boolean loading =
         outcome == CommandOutcome.GROUP_DOWN
             && queue.size() == 1
             && queue.pipeline.shouldReconnect(sentAlone);
-    // After a transient failure the client may resend its pipeline, so the rest of that pipeline
-    // must fail too.
+    // After a transient failure the client may resend its whole pipeline. The later commands must
+    // fail too, or they would run both now and after the resend.
     if (isResultReply && result.endsPipeline(source)) {
       queue.pipeline.refuse();
     }
@@ -393,9 +391,9 @@ final class CommandDispatcher {
     }
     unsentReads = null;
     queue.makeBarrier(reads.commands.getLast());
-    // After WATCH, a stale value would pass EXEC's validation and cause a lost update. With CLIENT
-    // TRACKING, the client would keep a stale value, because its invalidation may already have been
-    // processed.
+    // EXEC checks only for changes since the WATCH, so it would not notice that the client had read
+    // an even older value, and an update would be lost. With CLIENT TRACKING, the invalidation of a
+    // stale value may already have been sent, so the client would cache that value indefinitely.
     boolean mayBeStale = allowStaleReads && !multi.watchesKeys() && !tracksKeys;
     OptionalLong notBefore =
         mayBeStale ? OptionalLong.of(lastUncachedReplyNanos) : OptionalLong.empty();

@@ -88,8 +88,9 @@ final class CommandQueue {
 
   /**
    * Returns whether a barrier may start, which normally requires that no other command has started.
-   * Consecutive subscription changes may overlap, because each must wait until earlier published
-   * messages have been delivered, and they can share that wait.
+   * Consecutive subscription changes, such as SUBSCRIBE, are the exception. Each waits for the
+   * delivery of all earlier published messages, and starting them together lets them share one
+   * wait.
    */
   boolean mayStartAsBarrier(PendingCommand next) {
     return started == 0

@@ -28,9 +28,10 @@ import org.jspecify.annotations.Nullable;
  * engine loop, the event loop that owns the blocked commands and the lanes (queues of commands that
  * share keys and run as one batch).
  *
- * <p>A balancer sees other balancers' pushes with a delay, so such a pop is <i>unconfirmed</i>, and
- * must not time out, until a later read has found its keys empty. One probe (a read-only run of the
- * command) confirms all equivalent pops together.
+ * <p>The keys may nevertheless hold an element, because a balancer sees other balancers' pushes
+ * with a delay. A timeout would then wrongly report them as empty. So such a pop is
+ * <i>unconfirmed</i>, and must not time out, until a later read has found its keys empty. One probe
+ * (a read-only run of the command) confirms all equivalent pops together.
  */
 public final class IdlePops {
   private static final long CONFIRM_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
@@ -124,7 +125,6 @@ public final class IdlePops {
       // A job is a lane's unit of work, and a JobSource stands for the connection that sent it. The
       // probe belongs to no connection, so it gets a new one.
       Job probe = new Job(new JobSource(), List.of(command), database, null, onResult);
-      // The arguments of blocking() mark the job as a probe that has not blocked before.
       lanes.add(probe.blocking(/* probe= */ true, /* blockedBefore= */ false), null);
     }
   }

@@ -54,7 +54,10 @@ final class LocalReplies {
     return CompletableFuture.completedFuture(Reply.array(replies));
   }
 
-  /** Turns a transient error into ERR, because Redisson would otherwise resend the whole MULTI. */
+  /**
+   * Turns a transient error into ERR. The client library Redisson would otherwise resend the whole
+   * MULTI, which has already committed and would take effect twice.
+   */
   private static Reply toNonRetryable(Reply reply) {
     return EngineErrors.isTransient(reply)
         ? Reply.error("ERR " + ((Reply.Failure) reply).text().toStringUtf8())

@@ -98,8 +98,8 @@ public class PendingCommand {
 
   /**
    * Returns whether this is a blocking command. The network layer may rerun a read whose reply did
-   * not fit into memory, but not a blocking one: XREAD would resolve {@code $} again, and skip
-   * entries.
+   * not fit into memory, but not a blocking one: a rerun XREAD would resolve {@code $} to the
+   * stream's new last ID, and skip the entries of the discarded reply.
    */
   public final boolean mayBlock() {
     return spec != null && spec.has(CommandFlag.BLOCKING);

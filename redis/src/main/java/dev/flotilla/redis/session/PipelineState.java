@@ -9,9 +9,9 @@ import java.util.concurrent.TimeUnit;
  * library reacts. A <i>pipeline</i> is everything that a client sends before it can have read a
  * reply.
  *
- * <p>go-redis and Redisson resend commands after TRYAGAIN or LOADING, and go-redis resends whole
- * pipelines. Once a command is refused with such an error, the rest of its pipeline is therefore
- * refused too.
+ * <p>Once a command is refused with TRYAGAIN or LOADING, the rest of its pipeline is refused too.
+ * go-redis and Redisson resend the refused command, which would otherwise take effect after the
+ * later ones. go-redis even resends the whole pipeline, so the later commands would run twice.
  */
 final class PipelineState {
   static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
@@ -89,9 +89,9 @@ final class PipelineState {
 
   /**
    * Returns whether to reply with LOADING, which makes Celery and RQ workers reconnect, instead of
-   * TRYAGAIN, which makes them exit. redis-py then resends the whole pipeline, so none of its
-   * commands may have taken effect. Because a pipeline may arrive in fragments, that is in general
-   * certain only on a connection that has not accessed any key yet.
+   * TRYAGAIN, which makes them exit. redis-py then resends the whole pipeline, so any command of it
+   * that has taken effect would run twice. A pipeline that arrives in fragments looks like several,
+   * so LOADING is in general safe only on a connection that has not accessed any key yet.
    *
    * @param sentAlone true for a blocking command or a MULTI, which client libraries do not pipeline
    *     with other commands

@@ -99,8 +99,8 @@ public final class RedisSession {
 
   /**
    * Records that the client has closed its side of the connection, and so may be gone. Queued
-   * commands still run, but are cancelled if failures delay them for long, because the client has
-   * then probably resent them.
+   * commands still run, but are cancelled if failures delay them for long. The client has then
+   * probably timed out and resent them on a new connection, so they would run twice.
    */
   public void endInput() {
     source.endInput();
@@ -268,9 +268,10 @@ public final class RedisSession {
   }
 
   private boolean tryToStart(PendingCommand command, CommandSpec spec) {
-    // Reads that may be served from the cache are collected ("unsent") and started together. Reads
-    // pipelined before a write are batched with it instead, because a cached read needs an extra
-    // round trip to confirm that the cache is current.
+    // Reads that may be served from the cache are collected ("unsent") and started together. They
+    // need a round trip to the nodes to confirm that the cache is current, for which a later write
+    // would have to wait. So reads pipelined before a write skip the cache, and run in one batch
+    // with the write.
     boolean cached =
         lastUncacheable < command.number
             && !multi.isOpen()

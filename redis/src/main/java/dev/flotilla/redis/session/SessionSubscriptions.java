@@ -46,9 +46,9 @@ final class SessionSubscriptions {
           Subscriber.Counts newCounts = target.subscriber.counts();
           target.channel.send(() -> confirm(command, reply, newCounts));
         };
-    // A connection numbers its commands in order. A subscription change may first wait for the
-    // messages published before it. Given the number of the last command received, pipelined
-    // changes can share one such wait.
+    // Before a subscription changes, the subscriber waits until the messages published before the
+    // command have been delivered. One such wait also covers the pipelined commands that had
+    // arrived when it began, so pass the sequence number of the last one.
     var change =
         new Subscriber.Change(spec, command.arguments, command.number, queue.lastNumber(), onReply);
     context.link().toEngine().execute(() -> target.subscriber.submit(change));
@@ -56,8 +56,8 @@ final class SessionSubscriptions {
 
   private void confirm(PendingCommand command, Reply reply, Subscriber.Counts newCounts) {
     counts = newCounts;
-    // The outcome says whether a command took effect and may be retried. A subscription change
-    // executes nothing on keys, so its reply alone determines that.
+    // The outcome classifies the reply as a success, a permanent error or a transient error.
+    // "Unexecuted" means that the command accessed no keys.
     queue.complete(command, reply, CommandOutcome.ofUnexecuted(reply));
   }
 

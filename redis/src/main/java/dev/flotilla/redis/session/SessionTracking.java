@@ -46,7 +46,11 @@ public final class SessionTracking implements InvalidationInbox {
   private static final Reply CHANNEL = Reply.bulk("__redis__:invalidate");
   private static final Reply REDIRECT_BROKEN = Reply.bulk("tracking-redir-broken");
 
-  /** The clock value for a MULTI that started with tracking off, and may turn it on. */
+  /**
+   * The clock value for a MULTI that started with tracking off, and may turn it on. Changes to the
+   * keys that it read may have gone unnoticed, so the client's whole cache is invalidated
+   * afterwards.
+   */
   private static final long UNTRACKED = -1;
 
   private final SessionContext context;

@@ -117,8 +117,9 @@ final class OpenConsumerGroup {
     long read = group.entriesRead();
     Id last = group.lastId();
     if (header.entriesAdded() != 0 && stream.countBelow(last, /* orEqual= */ true) == 0) {
-      // No entry up to the last delivered ID remains, so trimming may have removed entries that
-      // were never delivered to the group.
+      // No entry up to the last delivered ID remains, so trimming may also have removed later
+      // entries that were never delivered. The counter must include those, so it is recomputed
+      // below instead of incremented.
       read = StreamGroups.UNKNOWN;
     }
     for (TreeStream.Item entry : entries) {

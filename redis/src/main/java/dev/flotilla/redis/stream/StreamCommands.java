@@ -127,7 +127,6 @@ public final class StreamCommands {
         requested = RequestedId.parse(options.next());
       }
     }
-    // The argument is whether MAXLEN or MINID is required.
     trimming.validate(/* required= */ false);
     List<ByteString> fields = options.rest();
     if (requested == null || fields.isEmpty() || fields.size() % 2 != 0) {

@@ -91,7 +91,6 @@ final class StreamReads {
   }
 
   private static Reply xread(CommandContext context, List<ByteString> arguments) {
-    // False selects the syntax of XREAD rather than XREADGROUP.
     ReadOptions options =
         ReadOptions.parse(arguments, /* isGroupRead= */ false, context.inScript());
     List<ByteString> keys = options.keys();

@@ -15,8 +15,8 @@ import java.util.List;
 final class StreamReplyBuilder {
   /**
    * The maximum number of entries that one command delivers to a consumer. At this limit, or at
-   * {@link #MAX_DELIVERED_BYTES}, the command stops and leaves the rest for the next call. An error
-   * would permanently stall a consumer with a long backlog.
+   * {@link #MAX_DELIVERED_BYTES}, the command stops and leaves the rest for the next call. If the
+   * command failed instead, a consumer with a long backlog would get the same error on every call.
    */
   static final int MAX_DELIVERED = 10_000;
 

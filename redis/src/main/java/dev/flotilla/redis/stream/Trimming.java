@@ -133,9 +133,10 @@ final class Trimming {
   }
 
   /**
-   * Returns whether approximate trimming can be deferred. Finding the end of a block of small
-   * entries doubles the cost of an XADD. A long stream, such as BullMQ's event stream, may
-   * therefore exceed its limit by one percent, so that the search runs about once per block.
+   * Returns whether approximate trimming can be deferred. Searching for a block boundary reads the
+   * block's entries, which doubles the cost of an XADD if they are small and thus many. A long
+   * stream, such as BullMQ's event stream, is therefore trimmed only once it exceeds its limit by a
+   * full block (at most one percent), so that most XADDs skip the search.
    */
   private static boolean canDefer(TreeStream stream, long excess) {
     return excess < TreeStream.BLOCK_ENTRIES

@@ -33,7 +33,8 @@ final class Strings {
   /** Returns the value, padded with zeros to at least {@code offset + length} bytes. */
   static ByteString padWithZeros(
       CommandContext context, ByteString value, long offset, int length) {
-    // Storing the value checks its size too, but only after the memory has been allocated.
+    // Check the size now, because the check on storing the value would come after the padding has
+    // been allocated.
     if (offset > context.maxValueBytes() - length) {
       throw CommandError.limitExceeded(
           RedisLimit.VALUE_SIZE,

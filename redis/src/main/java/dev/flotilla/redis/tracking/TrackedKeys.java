@@ -112,8 +112,9 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
           MAX_DELAY_NANOS,
           () -> {
             if (!begun.isDone()) {
-              // CLIENT TRACKING returns without a live watch. The client may cache what it reads,
-              // even on other connections, so its cache is invalidated once the watch is live.
+              // CLIENT TRACKING now returns without a live watch, so the client may cache values,
+              // even from other connections, whose changes go unreported. Record a gap, which
+              // invalidates its cache once the watch is live.
               mayMissChanges = true;
               lastGapClock = clock.incrementAndGet();
               begun.complete(false);

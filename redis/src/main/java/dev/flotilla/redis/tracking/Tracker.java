@@ -105,8 +105,9 @@ public final class Tracker {
         table.untrack(key, this);
         invalidate(key);
       }
-      // Track the key even if it was just invalidated, because Lettuce may process an invalidation
-      // before it caches the value.
+      // Track the key even if it was just invalidated. The Lettuce client may process the
+      // invalidation first and cache the reply's value afterwards, and would then never learn of
+      // the key's next change.
       if (!isBroadcast()) {
         table.track(key, revision, this);
       }

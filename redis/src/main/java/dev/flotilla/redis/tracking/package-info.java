@@ -3,10 +3,10 @@
  * are detected asynchronously, by an etcd-style watch on the Raft groups.
  *
  * <p>While any connection tracks keys, its balancer watches the names of all changed keys,
- * regardless of who changes them. A connection starts tracking a key just before it is sent the
- * reply to its read of that key. If a newer change has arrived since that read started, an
- * invalidation immediately follows the reply. The watch lags, so it also delivers changes that a
- * read has already seen. Those are recognized by their revisions.
+ * regardless of who changes them. A connection starts tracking a key just before the reply to its
+ * read of that key is sent. If the watch reported a newer change while the read was in flight, an
+ * invalidation immediately follows the reply. The watch lags, so it also reports changes that a
+ * read has already seen. Such changes are recognized by their revisions.
  *
  * <p>When the watch loses changes or falls behind, every client must flush its cache, and until the
  * watch has recovered, an invalidation follows every read.

@@ -50,8 +50,10 @@ public final class LazyFieldExpiry {
   }
 
   /**
-   * Returns the current time for computing new expiration times. Each Raft group has a separate
-   * clock, so the watermark may be ahead of it after the key has migrated from another group.
+   * Returns the current time for computing new expiration times, which is never before the
+   * watermark. After a key has migrated from a Raft group with a faster clock, its watermark may be
+   * ahead of its new group's clock, and a deadline computed from that clock could count as already
+   * expired.
    */
   public static long now(CommandContext context, ByteString key, TreeHash hash) {
     ExpiringFields fields = hash.expiring();

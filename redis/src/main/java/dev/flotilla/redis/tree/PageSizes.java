@@ -5,9 +5,9 @@ package dev.flotilla.redis.tree;
  * trees.
  *
  * @param pageBytes the size above which a page is split
- * @param hashRootBytes the size up to which a hash is stored entirely in its root. This exceeds a
- *     page, so that a typical web session or queued task needs only one read, and keeps the order
- *     of its fields.
+ * @param hashRootBytes the size up to which a hash is stored entirely in its root. Such a hash
+ *     needs only one read, and keeps the order of its fields. The size exceeds a page, so that a
+ *     typical web session or queued task fits
  * @param separatorBytes the maximum length of a separator key. This is part of the format: a tree
  *     must be read with the value that it was written with
  */

@@ -61,8 +61,9 @@ public final class PendingEntries {
 
   /**
    * Returns up to {@code count} of one consumer's pending entries in an ID range. B+tree pages are
-   * fetched on demand, and a command that lacked one is rerun. Unless a page is missing, both
-   * indexes must agree.
+   * fetched on demand, so an ID from the consumer's index may seem absent from the other index. The
+   * command is then rerun once the page has arrived. If no page is missing, such an ID means that
+   * the data is damaged.
    */
   public List<Pending> between(Id first, Id last, long count, Consumer owner) {
     List<Pending> found = new ArrayList<>();

@@ -63,7 +63,8 @@ public final class RandomSampling {
   /**
    * Returns a random number below {@code bound}, by scaling rather than by a remainder. A command
    * is rerun, with the same random numbers, after the B+tree pages that it needs have been fetched.
-   * With scaling, the result stays near those pages even if the size has changed slightly.
+   * If the collection's size has changed slightly in between, a remainder would select a completely
+   * different rank, whose page would need another fetch. Scaling selects nearly the same rank.
    */
   private static long nextBelow(RandomGenerator random, long bound) {
     return Math.unsignedMultiplyHigh(random.nextLong(), bound);

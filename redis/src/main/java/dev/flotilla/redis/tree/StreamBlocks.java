@@ -32,8 +32,8 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
   private static final int MAX_INTEGER_DIGITS = 19;
 
   /**
-   * The number of entries that exact trimming has left in the first block, assuming that blocks
-   * have the maximum number of entries.
+   * The number of entries left in the first block after exact trimming (without {@code ~}) has
+   * removed part of it, assuming that blocks have the maximum number of entries.
    */
   private final int firstBlockRemainder;
 

@@ -292,8 +292,8 @@ final class Tree {
    */
   private void split(Page parent, int index, Page page, Growth growth, int added) {
     List<Piece> pieces = PageSplit.of(store, schema.order(), page, growth);
-    // Only a page's differences are sent to the cluster, so the piece with most of the already
-    // stored bytes keeps the page's record.
+    // One piece keeps the page's record and is sent to the cluster as a diff, while the others are
+    // sent whole. To send the least, choose the piece with the most bytes that are already stored.
     Piece retained = pieces.getFirst();
     for (Piece piece : pieces) {
       retained = piece.bytesWithout(added) > retained.bytesWithout(added) ? piece : retained;
@@ -327,8 +327,8 @@ final class Tree {
       split(newRoot, 0, root, growth, -1);
       root = newRoot;
     }
-    // Collapse a root with a single child, unless that child is a large leaf, because every change
-    // sends the whole root to the cluster.
+    // Replace a root that has a single child by that child, unless the child is a large leaf. The
+    // root is sent to the cluster whole with every change, so it must stay small.
     while (root.count() == 1
         && (root.height > 1 || (root.height == 1 && root.childBytes(0) <= maxRootLeafBytes))) {
       Page child = peek(root, 0);

@@ -37,8 +37,9 @@ public final class TreeCopy {
       }
       boolean hasPages =
           Arrays.stream(store.root.rootPages).anyMatch(rootPage -> !rootPage.isLeaf());
-      // A command that is too large for one log entry commits in several steps, and can defer
-      // reading the pages until then. For any other command, copyLazily returns false.
+      // copyLazily defers reading the pages until the commit. Only a command that is too large for
+      // one log entry, and so commits in several steps, can do that. For any other command, the
+      // call returns false.
       if (hasPages && source.copyLazily(from, item, target, to)) {
         return true;
       }

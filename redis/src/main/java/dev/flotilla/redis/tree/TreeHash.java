@@ -79,7 +79,8 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   public boolean remove(ByteString name) {
-    // An expired field is left in place, because a command that finds nothing must not write.
+    // get() hides an expired field, which therefore stays stored. Removing it would turn a command
+    // that finds nothing into a write.
     return expiring != null && expiring.get(name) != null
         ? expiring.remove(name)
         : tree.remove(tree.find(name.toByteArray()));

@@ -38,8 +38,8 @@ final class TreeReader<T> {
             : 0;
     if (tree.store.hasMissingPages()
         && (end - from > JobLimits.ORDINARY_ELEMENTS || bytes > JobLimits.ORDINARY_ELEMENT_BYTES)) {
-      // A page was not loaded, so the ranks may be estimates and must not trigger a limit error.
-      // The command will be rerun.
+      // The command has already met an unloaded page, so the ranks that it passed here may be
+      // estimates, and must not trigger a limit error. The command will be rerun.
       return List.of();
     }
     tree.store.limits.checkElementLimits(end - from, bytes);

@@ -130,7 +130,9 @@ final class TreeWalk {
                       (double) tree.bytes() * (Math.min(to, tree.size()) - from) / tree.size())
                   > MIN_STREAMED_BYTES;
       if (streaming && tree.store.hasMissingPages()) {
-        return; // ranks computed without those pages are estimates, and the command will be rerun
+        // The command computed this range while pages were missing, so the range may be wrong.
+        // Streaming it would be wasted work, because the command will be rerun.
+        return;
       }
       walk(tree.root(), 0);
     }

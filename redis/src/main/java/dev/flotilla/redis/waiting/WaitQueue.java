@@ -20,8 +20,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class WaitQueue {
   /**
-   * The size of the first round. The second command usually shows, without another read, that the
-   * first has emptied the key.
+   * The size of the first round. Usually one element has arrived: the first command takes it, and
+   * the second finds the key empty, which makes another round unnecessary.
    */
   private static final int INITIAL_ROUND_SIZE = 2;
 

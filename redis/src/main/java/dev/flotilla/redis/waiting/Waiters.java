@@ -129,8 +129,9 @@ public final class Waiters {
     long now = newTicket();
     for (WaitQueue queue : waiter.group.queues) {
       if ((queue.groups.size() > 1 || waiter.group.waiters.size() > 1) && !queue.isNonConsuming()) {
-        // The queue already had a waiter, which any change has woken. The queue then wakes further
-        // waiters until the key is empty, so this one misses nothing.
+        // The queue already had a waiter, so any change of the key has woken the queue. A woken
+        // queue keeps rerunning its waiters until the key is empty, so the new waiter misses no
+        // element.
         continue;
       }
       int bucket = bucket(queue.key.key());
@@ -173,7 +174,8 @@ public final class Waiters {
     for (Waiter waiter = woken.last(); waiter != null; waiter = woken.lower(waiter)) {
       for (WaitQueue queue : waiter.group.queues) {
         if (!waiter.wokenBy.contains(queue) && done.add(queue)) {
-          // The waiter may also pop from this key, so the key's older waiters must run first.
+          // Another key woke this waiter, but its rerun may also pop from this queue's key. The
+          // older waiters of this queue must run first, or they would be overtaken.
           queue.wakeOlderThan(waiter);
         }
       }
@@ -208,8 +210,8 @@ public final class Waiters {
   }
 
   /**
-   * Wakes all queues with the same ticket, so that a command that waits for several keys needs only
-   * one rerun.
+   * Wakes all queues with the same ticket. A rerun covers all changes with an earlier ticket, so a
+   * command that waits for several keys needs only one rerun.
    */
   private void wakeAll() {
     long now = newTicket();

@@ -91,8 +91,9 @@ interface Bounds {
   private static long countBelow(TreeZSet set, ByteString bound, boolean orEqual) {
     long low = set.countBelow(bound, orEqual);
     long high = set.size();
-    // The search starts after the matching members that have the lowest score. If all scores are
-    // equal, the first iteration therefore ends it.
+    // Initially, low counts only the members that are below the bound and have the set's lowest
+    // score. If all scores are equal, that is already the answer, which the first iteration
+    // confirms.
     for (long rank = low; low < high && !set.hasMissingPages(); rank = (low + high) >>> 1) {
       List<Scored> found = set.at(new long[] {rank});
       if (found.isEmpty()) {

@@ -175,8 +175,8 @@ final class Combination {
   }
 
   private void checkLookupLimit(long members) {
-    // Lookups cost time but no memory. A command that exceeds the default limits is rerun with
-    // raised ("large") limits, which bound only its memory.
+    // The default limits bound time and memory, so every lookup counts. A command that exceeds them
+    // is rerun with "large" limits, which bound only memory, so only the members count.
     limits.checkElementLimits(limits.isLarge() ? members : members * (inputs.size() - 1), 0);
   }
 

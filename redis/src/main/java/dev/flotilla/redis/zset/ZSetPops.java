@@ -95,7 +95,6 @@ final class ZSetPops {
     }
     if (arguments.size() == 3) {
       long count = Arguments.count(arguments.get(2));
-      // True includes the scores in the reply.
       return ZSetResults.reply(
           take(context, arguments.get(1), count, highest), /* withScores= */ true);
     }

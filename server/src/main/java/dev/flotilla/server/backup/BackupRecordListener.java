@@ -42,10 +42,10 @@ final class BackupRecordListener implements Consumer<MetaCopy> {
     record
         .getTargetsMap()
         .forEach((name, target) -> {
-          // The process that writes to a target holds a lease in the record, and each renewal
-          // changes the target's entry. Log retention expires unless extended. Extend it only for
-          // targets that changed, so that one process's renewals do not retain the log for another
-          // that has died.
+          // keepLog retains a target's unarchived log entries for a limited time. A running backup
+          // process keeps renewing its lease in the target's record, so a changed record shows that
+          // the process is alive. Extending unchanged targets too would retain the log indefinitely
+          // for a process that has died.
           if (!target.equals(
               previous.getTargetsOrDefault(name, TargetRecord.getDefaultInstance()))) {
             node.keepLog(name, target.getProgress().getArchivedMap(), target.getKeepLogMillis());

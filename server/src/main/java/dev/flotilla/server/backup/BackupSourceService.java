@@ -104,8 +104,9 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   }
 
   /**
-   * Opens a checkpoint. This call does not check the feature level (the cluster-wide version that
-   * enables new formats), because it persists nothing that an earlier release would read.
+   * Opens a checkpoint. Unlike the calls that use {@link #requireState}, this one works at any
+   * feature level (the cluster-wide version that enables new formats), because it stores nothing
+   * that a node of an earlier release would have to read.
    */
   @Override
   public void openCheckpoint(

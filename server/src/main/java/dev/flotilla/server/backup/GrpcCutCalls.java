@@ -29,8 +29,9 @@ final class GrpcCutCalls implements CutCalls, AutoCloseable {
   private static final Duration HOLD_TIMEOUT = Duration.ofSeconds(2);
 
   /**
-   * The timeout of a release call. During the call, each leader on the node confirms its log
-   * position with a quorum, and this timeout exceeds that wait.
+   * The timeout of a release call. Before replying, each leader on the node confirms with a quorum
+   * that it still leads, and that the log position it reported to {@code hold} is committed. This
+   * timeout leaves time for that.
    */
   private static final Duration RELEASE_TIMEOUT = Duration.ofSeconds(4);
 

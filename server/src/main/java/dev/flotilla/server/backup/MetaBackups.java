@@ -61,7 +61,8 @@ final class MetaBackups implements AutoCloseable {
 
   /**
    * Takes a cut, and adds this node's wall clock and its "steady clock": the value that the wall
-   * clock would have if it had not been adjusted since startup.
+   * clock would have if it had not been adjusted since startup. The backup process compares the two
+   * to detect a wall clock that has jumped ahead.
    */
   CompletableFuture<Cut> takeCut(ClusterState state) {
     // Close the connections to addresses that are no longer in the cluster.
@@ -120,11 +121,13 @@ final class MetaBackups implements AutoCloseable {
   }
 
   /**
-   * Returns the inputs of an update: the group's time, its lead over the wall clocks, and the
-   * feature level (the cluster-wide version that enables new formats). The group's time never goes
-   * back, so it leads after the clocks were set back. {@code time.aheadMillis()} is the lead over
-   * the time that a quorum's clocks have reached. While a voter is down, a single slow clock can
-   * inflate that value, so it is capped at the lead over this node's clock.
+   * Returns the inputs of an update: the group's time, how far that time is ahead of the wall
+   * clocks, and the feature level (the cluster-wide version that enables new formats).
+   *
+   * <p>The group's time never goes back, so it is ahead after the clocks were set back. {@code
+   * time.aheadMillis()} compares it with the latest time that a quorum's clocks have all reached.
+   * While a voter is down, the only quorum may include a slow clock, which inflates that
+   * difference. The result is therefore capped at the difference from this node's clock.
    */
   private static BackupRecords.UpdateContext updateContext(
       BackupHandler.GroupTime time, int featureLevel) {

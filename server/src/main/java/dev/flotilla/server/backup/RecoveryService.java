@@ -55,7 +55,8 @@ public final class RecoveryService extends RecoveryGrpc.RecoveryImplBase impleme
 
   /**
    * The idle time after which temporary copies are deleted. A copy retains files that the replica
-   * has since replaced, so copies left by a killed recovery command must not stay.
+   * has since replaced, so one that a killed recovery command has left behind would take up more
+   * and more disk space.
    */
   private static final long IDLE_MINUTES = 30;
 

@@ -109,8 +109,9 @@ public final class ClusterYaml {
 
   /**
    * Removes the {@code format} key, and checks that this release supports its value, one of the
-   * data format versions that {@link Levels} names by release. The key's only purpose is to keep
-   * earlier releases from using the file.
+   * data format versions that {@link Levels} names by release. The key configures nothing. It
+   * exists so that a release too old to read the cluster's data rejects the file and does not
+   * start.
    */
   private static void checkFormat(YamlTree file) {
     JsonNode format = file.root().remove("format");

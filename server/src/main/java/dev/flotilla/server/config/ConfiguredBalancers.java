@@ -26,8 +26,8 @@ public final class ConfiguredBalancers {
   /** Returns the unlisted balancer, if there is one, followed by the listed balancers. */
   public static List<NamedBalancer> all(ClusterConfig config) {
     List<NamedBalancer> all = new ArrayList<>(config.balancers());
-    // If the file lists balancers, omit the default address: it could direct a CLI command to
-    // another cluster on this machine.
+    // If the file lists balancers and leaves balancer.http at its default, omit that address.
+    // Another cluster on this machine may be listening there, and would receive the CLI's commands.
     if (config.balancers().isEmpty() || setsHttp(config)) {
       all.addFirst(config.balancer().addresses());
     }

@@ -131,8 +131,9 @@ public final class Overrides {
   /**
    * Returns a copy that falls back to the {@link #inheritable} overrides of a running cluster. This
    * process's flags and variables take precedence, even if they set an address as a whole and the
-   * cluster set its parts. Variables with which the cluster was also started are dropped, because
-   * the cluster's flags may have superseded them.
+   * cluster set its parts. The exception is a variable with which the cluster was also started. If
+   * one of the cluster's flags superseded that variable, applying it here would give a value that
+   * the cluster does not use, so it is dropped.
    */
   public Overrides inherit(Map<String, String> running) {
     Map<String, String> variables = new TreeMap<>(environment);

@@ -40,8 +40,8 @@ final class PortChecks {
       addSocket("nodes." + node.name() + ".http", node.http(), owners);
     }
     if (ConfiguredBalancers.hasUnlisted(config)) {
-      // A command-line flag may set the "balancer" section's address to that of an entry in
-      // "balancers", so such a duplicate is allowed.
+      // Use a copy of the map, so that the "balancer" section may repeat the address of a listed
+      // balancer. That happens when a command-line flag sets the section's address.
       checkBalancer("balancer.", config.balancer().addresses(), config, new HashMap<>(owners));
     }
     Set<String> names = new HashSet<>();

@@ -15,8 +15,9 @@ import java.util.List;
 
 /**
  * Derives a cluster's initial layout (its groups, members and slot assignments) from the cluster's
- * configuration file. This is the only place that computes slots from the file, so the placement on
- * the consistent hash ring is a fixed format that must not change.
+ * configuration file. This is the only place that computes slots from the file. Processes of all
+ * releases must derive the same owners from the same file, so the placement on the consistent hash
+ * ring must not change.
  */
 public final class FileLayout {
   /** The version of the initial slot table. */
@@ -86,10 +87,12 @@ public final class FileLayout {
   }
 
   /**
-   * Returns the state machines' settings at bootstrap: the size limits, and the default retention
-   * of the client sessions that deduplicate retries (a window of responses, their TTL, and a
-   * "retired" period after it in which late retries are rejected). A configured limit below {@link
-   * KvSettings#DEFAULT} is enforced only by the balancer, so that it can be raised later.
+   * Returns the state machines' settings at bootstrap. A configured size limit below {@link
+   * KvSettings#DEFAULT} is left for the balancer to enforce, so that it can be raised later without
+   * changing these replicated settings.
+   *
+   * <p>The client sessions that deduplicate retries get the default retention: a window of
+   * responses, their TTL, and a "retired" period after it in which late retries are rejected.
    */
   public static Settings settings(Tuning tuning) {
     return settings(tuning.limits(), tuning.limits().maxValueBytes());

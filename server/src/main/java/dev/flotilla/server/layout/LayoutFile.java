@@ -59,9 +59,10 @@ public final class LayoutFile {
 
   /**
    * Returns the entries to store, which exclude moves (slot migrations) that are neither committed
-   * nor aborted. If the metadata group were lost and restored from the file, it would abort such a
-   * move, which might have been committed in the meantime. The steps of a decided move are safe to
-   * repeat at any time.
+   * nor aborted. Such a move may be committed after the file is written. If the metadata group were
+   * then lost and restored from the file, it would see the move as undecided, and abort it although
+   * the slots have changed owners. A decided move is stored, because its remaining steps are safe
+   * to repeat at any time.
    */
   static SortedMap<String, MetaCopy.Entry> entriesOf(ClusterState state) {
     SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>(state.rawEntries().entries());

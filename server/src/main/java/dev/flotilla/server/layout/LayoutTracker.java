@@ -29,7 +29,8 @@ import org.slf4j.LoggerFactory;
  * <p>A state is persisted before the node acts on it, so that a restart finds every group that the
  * node has opened. Only changes to the slot table or to a move (slot migration) are persisted
  * lazily. Migrating slots are unavailable while such a change propagates, so waiting for the disk
- * would prolong their outage. Each group stores which slots it owns anyway.
+ * would prolong their outage. Losing such a change in a crash is safe, because each group also
+ * stores which slots it owns.
  */
 public final class LayoutTracker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LayoutTracker.class);
@@ -177,8 +178,9 @@ public final class LayoutTracker implements AutoCloseable {
   }
 
   /**
-   * Persists the state, or schedules a retry on failure. A failure does not block the node, because
-   * acting on the state may delete a group and thereby free disk space.
+   * Persists the state, or schedules a retry on failure. The node acts on the state even if the
+   * write fails: the disk may be full, and the state may tell the node to delete a group, which
+   * frees the space that the retry needs.
    */
   private void write() {
     ClusterState state = state().orElseThrow();

@@ -40,10 +40,10 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
   private static final KeyInterval NO_KEY = KeyInterval.ofKey(KeyInterval.UNBOUNDED);
 
   /**
-   * The read with which a release 0.1 client probes for a leader. Such clients are rejected once
-   * slots can migrate, but the probe is let through, because the client would discard the rejection
-   * message and report only that there is no leader. The client's real reads differ by including a
-   * size limit.
+   * The read with which a release 0.1 client probes for a leader. Once slots can migrate, such
+   * clients are rejected with advice to upgrade. The client would report a rejected probe only as a
+   * missing leader, so the probe is let through, and the request after it gets the advice. An
+   * application's read of the same key differs from the probe by including a size limit.
    */
   private static final ByteString LEGACY_LEADER_PROBE =
       dev.flotilla.proto.kv.v1.Query.newBuilder()
@@ -71,10 +71,10 @@ public record MetaRules(int metaGroupId, Supplier<Optional<ClusterState>> state)
 
   /**
    * Returns a retryable error message if the command needs a higher feature level than the cluster
-   * has, or null otherwise. Only the commands of KV groups, which own the slots, are checked. A
-   * replica of an earlier release would execute such a command differently and diverge. A retry may
-   * succeed, because the client or balancer that sent the command can learn of a new level before
-   * this node does.
+   * has, or null otherwise. A replica of an earlier release would execute such a command
+   * differently and diverge. The error is retryable because the level may just have been raised,
+   * and the client or balancer may have learned of that before this node. Only the commands of KV
+   * groups, which own the slots, are checked.
    */
   @Override
   public @Nullable String retryReason(Request request) {

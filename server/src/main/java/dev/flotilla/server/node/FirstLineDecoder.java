@@ -18,8 +18,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class FirstLineDecoder extends ByteToMessageDecoder {
   /**
-   * Matches an HTTP request line. {@code SET key HTTP/1.1} is a command, because any value is
-   * allowed. {@code SET /path HTTP/1.1} counts as HTTP, because a web page can send any method.
+   * Matches an HTTP request line. {@code SET key HTTP/1.1} is a command that stores the value
+   * "HTTP/1.1". But {@code SET /path HTTP/1.1} counts as HTTP: a malicious web page can make a
+   * browser send a request with the method SET, which must not write a key.
    */
   private static final Pattern HTTP = Pattern.compile("(?!SET [^/])[A-Z]+ \\S+ HTTP/[0-9.]+\r?");
 

@@ -12,8 +12,8 @@ import java.util.function.LongSupplier;
  * Filters the updates from the metadata group, so that a node never acts on those of another
  * generation. A generation is one history of the cluster; restoring a backup starts a new one, and
  * a cluster that was never restored has generation 0. A node with data from before the restore
- * would otherwise register in the restored cluster, and delete replicas that may hold the last copy
- * of lost writes.
+ * would otherwise register in the restored cluster, and delete the replicas that this cluster does
+ * not assign to it. Those replicas may hold the only copy of the writes made after the backup.
  *
  * @param storedVersions the versions recorded in the node's data directory, including its
  *     generation, which only a node without data may change
@@ -33,7 +33,6 @@ record GenerationCheck(
     if (tryJoin(generation)) {
       next.accept(metadata);
     } else if (generation != 0 && metadata.revision() > knownRevision.getAsLong()) {
-      // False means that the cluster refuses the node, not that an operator has removed it.
       stopNode.accept(
           new NodeStopReason(
               /* removed= */ false,

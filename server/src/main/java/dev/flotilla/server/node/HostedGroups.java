@@ -75,8 +75,8 @@ public final class HostedGroups {
    */
   public static List<ClusterConfig.Group> withMissingData(
       ClusterConfig config, ClusterConfig.Node self) {
-    // The oldest on-disk format had only KV groups, which own slots. The migration from that format
-    // bootstraps the etcd-style groups, so they are not lost.
+    // The oldest on-disk format had only KV groups, which own slots. In such a directory, the
+    // etcd-style groups are expected to have no data: the format migration will bootstrap them.
     boolean migrates = NodeDirectory.formatOf(config, self) == NodeIdentityFile.FORMAT_1;
     return (migrates ? config.groups(GroupKind.KV) : config.groups())
         .stream()

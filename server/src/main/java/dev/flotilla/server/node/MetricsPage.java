@@ -71,8 +71,9 @@ record MetricsPage(
   }
 
   /**
-   * Adds a histogram and appends {@code _duration_seconds} to its name. The buckets of {@code stat}
-   * are exported directly, because Micrometer's own timers would measure everything a second time.
+   * Adds a histogram and appends {@code _duration_seconds} to its name. The durations are already
+   * counted in the buckets of {@code stat}, which are exported directly. A Micrometer timer would
+   * need each duration to be recorded again.
    */
   void timer(String name, String help, DurationStat stat) {
     ClassicHistogramBuckets.Builder buckets = ClassicHistogramBuckets.builder();

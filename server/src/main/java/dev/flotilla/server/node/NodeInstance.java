@@ -125,9 +125,9 @@ public final class NodeInstance {
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw NodeDirectory.startupFailure(self, e);
       }
-      // Each restore from a backup starts a new generation (history) of the cluster, which only an
-      // empty node may join. level() stores the generation along with the feature level. A restore
-      // uploads seeds, the initial snapshots of the groups.
+      // A restore from a backup uploads seeds (the groups' initial snapshots), and starts a new
+      // generation (history) of the cluster. A node may switch to another generation only while it
+      // has no data. directory.level() stores both the generation and the feature level.
       directory.level().allowGenerationChangeWhile(node::isEmpty);
       restore =
           cleanup.add(
@@ -290,7 +290,8 @@ public final class NodeInstance {
 
   /**
    * Queries other nodes to check that the cluster has not removed this one. Must be called before
-   * any replica runs; see {@link RemovalCheck}.
+   * any replica runs, because removed nodes that come back could form a majority of a group's old
+   * membership and serve stale data.
    *
    * @return a future that completes if a late response reports the removal
    * @throws ServerException if a timely response reports the removal

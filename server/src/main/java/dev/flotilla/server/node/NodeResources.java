@@ -115,8 +115,8 @@ public record NodeResources(
         TimeUnit.SECONDS,
         new LinkedBlockingQueue<>(replicas),
         Thread.ofPlatform().daemon().name("state-writer").factory(),
-        // If the queue is full, the task is dropped. The replica then flushes on its own thread
-        // when it would otherwise wait for that task.
+        // If the queue is full, the task is dropped. No flush is lost: a replica that needs the
+        // flush to be finished performs it on its own thread.
         new ThreadPoolExecutor.DiscardPolicy());
   }
 

@@ -17,8 +17,9 @@ import java.util.stream.IntStream;
 
 /**
  * Queries other nodes to find out whether the cluster has removed this node. Watching the metadata
- * group is not enough: nodes that were removed as permanently lost may come back, form a majority
- * of the old membership of that group and of others, and serve stale data.
+ * group is not enough. Several nodes that were removed as permanently lost may come back together,
+ * and form a majority of a group's old membership. Their outdated copy of the metadata group would
+ * not show the removal, and their copies of other groups would serve stale data.
  *
  * @param incarnation the random id of the node's data directory
  */
@@ -61,8 +62,8 @@ record RemovalCheck(String cluster, int node, long incarnation) {
     CompletableFuture<Boolean> removed = new CompletableFuture<>();
     CompletableFuture<?>[] responses =
         IntStream.range(0, count)
-            // Sample the list evenly, because nodes that were lost together tend to be adjacent in
-            // it.
+            // Spread the queries over the whole list. Nodes that were lost together with this one
+            // do not know of the removal, and tend to be adjacent in the list.
             .mapToObj(i -> CompletableFuture.completedFuture(all.get(i * all.size() / count)))
             .map(next ->
                 next.thenCompose(address -> LayoutRefresh.fetchLayout(address, network, TIMEOUT)))

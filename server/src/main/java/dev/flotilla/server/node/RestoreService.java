@@ -133,7 +133,7 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
   }
 
   private <T> void respondAsync(Callable<T> work, StreamObserver<T> reply) {
-    // With a handler, a reply to a cancelled call is dropped instead of throwing.
+    // Once a cancel handler is set, gRPC drops a reply to a cancelled call instead of throwing.
     ((ServerCallStreamObserver<T>) reply).setOnCancelHandler(() -> {});
     try {
       executor.execute(() -> {
@@ -160,8 +160,8 @@ final class RestoreService extends RestoreGrpc.RestoreImplBase implements AutoCl
   }
 
   /**
-   * Waits for the running call, because the stopping node then releases its lock on the data
-   * directory. The thread is never interrupted, because that would close its file channels.
+   * Waits for the running call, which must not write to the data directory after the stopping node
+   * has unlocked it. The thread is never interrupted, because that would close its file channels.
    */
   @Override
   public void close() {

@@ -125,9 +125,9 @@ final class StateMachines {
   }
 
   /**
-   * Returns an index from 0 to 4 that staggers RocksDB compactions across a group's replicas. An
-   * initial voter uses its position in the group, which is 0 to 2 in a group of three, so a later
-   * member uses 3 or 4.
+   * Returns an index from 0 to 4. Replicas with different indexes run their RocksDB compactions at
+   * different times. An initial voter uses its position in the group's node list, usually 0 to 2. A
+   * member that was added later is not in that list, and uses 3 or 4 to differ from them.
    */
   private int staggerIndex(ClusterConfig.Group group) {
     int position = group.nodes().indexOf(node);

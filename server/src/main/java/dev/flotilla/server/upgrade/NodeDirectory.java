@@ -35,9 +35,10 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
   /**
    * Opens, migrates or creates the data directory. The caller must hold the directory's lock.
    *
-   * <p>A new cluster's directory gets the newest format. Any other new directory may belong to a
-   * cluster that is being upgraded, so it uses the format of release 0.1, which allows a downgrade,
-   * until the node learns the feature level.
+   * <p>A new cluster's directory gets the newest format. A node that joins an existing cluster
+   * starts with the format of release 0.1, until it learns the feature level. That cluster may be
+   * in the middle of an upgrade, and the older release must be able to read the directory if the
+   * upgrade is rolled back.
    *
    * @param engines the block cache and threads that the process's RocksDB instances share
    * @throws ServerException if the directory cannot be used

@@ -6,8 +6,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sequential specification of a single key with get, conditional put and delete, and increment,
  * for the linearizability check. A key's revision strictly increases with every write and delete,
- * so it serves as the rank: the search for a linearization prunes a state whose rank is above that
- * of a remaining response. Revisions may have gaps, because the keys of a slot share a counter.
+ * so it serves as the rank, by which the search for a linearization is pruned: once a state's
+ * revision exceeds that of a response which has yet to be placed, no later state can produce that
+ * response. Revisions may have gaps, because the keys of a slot share a counter.
  *
  * <p>After a write without a response, only a lower bound of the revision is known, until a later
  * response reveals the exact value. Tracking only the lower bound loses no precision: because gaps

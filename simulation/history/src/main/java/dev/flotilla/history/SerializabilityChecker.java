@@ -287,8 +287,9 @@ public final class SerializabilityChecker {
         firstReaderAndWriter = reader;
         unseen.forEach(writer -> graph.add(reader, writer, Reason.READ_WRITE, name));
       } else {
-        // This edge closes a cycle of length two, so further edges could not produce a shorter
-        // cycle.
+        // This reader and firstReaderAndWriter each missed the other's append, so this edge closes
+        // a cycle of length two. Only the shortest cycle is reported, so the edges to the other
+        // writers are not needed.
         graph.add(reader, firstReaderAndWriter, Reason.READ_WRITE, name);
       }
     }

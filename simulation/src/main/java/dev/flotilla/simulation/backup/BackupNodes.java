@@ -117,9 +117,10 @@ final class BackupNodes {
     @Override
     public CompletableFuture<Optional<HoldReply>> hold(
         int node, String address, HoldRequest request) {
-      // A hold request delays a leader's writes until the release or its time limit. Unless that
-      // limit is 0, make the client write without pauses while the cut's requests arrive, to expose
-      // an inconsistent cut.
+      // A hold request makes a leader delay writes for up to its time limit; a limit of 0 delays
+      // nothing. The requests reach the leaders at different times. Make the client write without
+      // pauses meanwhile, so that a faulty cut is likely to include one write and miss an earlier
+      // one.
       if (request.getLimitMillis() > 0) {
         sequentialWriter.speedUp(maxSkewNanos * 3 / 2);
       }

@@ -28,8 +28,9 @@ import java.util.function.Consumer;
 /**
  * Checks disaster recovery from a single surviving replica. Stops all other nodes of a group just
  * after a write is acknowledged, before the followers learn of the commit, and requires that the
- * state recovered from a follower that stored the entry contains the write. The recovery is not
- * completed, because the other nodes restart.
+ * state recovered from a follower that stored the entry contains the write. The recovered state is
+ * only inspected, not installed: the stopped nodes restart, and the simulation continues with the
+ * original group.
  */
 public final class RecoveryCheck {
   /** The simulation run, whose coverage marks count the noteworthy situations that it reaches. */

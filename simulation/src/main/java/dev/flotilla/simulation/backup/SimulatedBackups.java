@@ -136,8 +136,10 @@ public final class SimulatedBackups {
       return;
     }
     long cutMillis = ObjectNames.millisOf(backup);
-    // A cut is labeled with the metadata group's replicated clock, which may lag slightly behind
-    // correct wall clocks.
+    // The agent deletes a backup only if it is old by both the agent's clock and the metadata
+    // group's replicated clock. If the former has jumped, only the latter protects the backup. That
+    // clock may have lagged when it timestamped the backup, which then looks older than it is, so
+    // allow an earlier deletion.
     long slackNanos = clock.hasJumped() ? settings.retention().toNanos() / 2 : 0;
     long retentionStartNanos =
         world.timeline().nowNanos() - settings.retention().toNanos() + slackNanos;

@@ -65,7 +65,8 @@ record CheckedStateMachine(
         checker.onApplied(node, entries.get(i), results.get(i));
       }
       // Checking the storage quotas' usage counters takes a full scan, which would be too slow
-      // after every client write. A wrong count persists, so a later scan still finds it.
+      // after every client write. So scan only after the rarer internal entries: a wrong count
+      // persists until then.
       if (entries.stream().anyMatch(entry -> !entry.fromClients())) {
         QuotaChecks.requireCorrectUsage(machine, "n" + node + " at " + machine.applied());
       }
@@ -119,8 +120,8 @@ record CheckedStateMachine(
   }
 
   /**
-   * Answers a roll call, the ReadIndex-style quorum check with which a balancer validates its
-   * cache.
+   * Answers a roll call, in which a balancer asks which keys have changed, to keep its read cache
+   * current.
    */
   @Override
   public byte[] rollCall(byte[] request) {

@@ -115,9 +115,10 @@ final class DurabilityChecker {
   }
 
   /**
-   * Returns whether an acknowledgement is addressed to the current leader. An acknowledgement to a
-   * deposed leader may have waited for a slow disk while the newer leader replaced the entries,
-   * which is equivalent to a network delay.
+   * Returns whether an acknowledgement is addressed to the current leader. Only then can it be
+   * checked against the replica's log. An acknowledgement to a deposed leader may have waited for a
+   * slow disk while a newer leader replaced the entries. Sending it late is no violation, because
+   * the network could have delayed it just as long.
    */
   static boolean isForCurrentLeader(RaftMessage acknowledgement, ReplicaView view) {
     return acknowledgement.getTerm() == view.status().term();
@@ -177,8 +178,9 @@ final class DurabilityChecker {
     if (found == ackedTerm) {
       return;
     }
-    // A newer leader may have replaced the entry in the event-loop iteration in which the power was
-    // cut. The log then ends in that leader's term, which a lost write cannot cause.
+    // A newer leader may have replaced the uncommitted entry just before the crash, too late for
+    // onTruncatedAfter to be called. The log then ends in a later term than the entry's, which a
+    // lost write cannot cause.
     boolean replaced = status.lastTerm() > ackedTerm && !isCommitted.test(ackedIndex, ackedTerm);
     if (!replaced) {
       throw new Violation(

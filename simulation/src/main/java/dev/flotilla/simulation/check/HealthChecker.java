@@ -105,9 +105,10 @@ public record HealthChecker(World world, NodeConditions conditions) {
 
   /**
    * Checks that at most a minority of each group is degraded. Skips a group whose membership is
-   * changing, because it may have gained a degraded voter after the decision to mark this node. In
-   * that case the group's spec (desired state) has a replica relocation, or its members index (the
-   * log index of the membership that the control loop last saw) is out of step with the group's.
+   * changing, because the group may have gained a degraded voter after the control loop decided to
+   * mark this node. The group's spec (desired state) shows such a change: either a replica is being
+   * relocated, or the members index (the log index of the membership that the control loop last
+   * saw) is not that of the group's current membership.
    */
   private static void checkMinority(int node, ClusterState before, ClusterState after) {
     for (GroupSpec spec : after.groupSpecs().values()) {

@@ -45,8 +45,8 @@ final class IntentChecker {
       "only its primary lock decides a large transaction";
 
   /**
-   * Identifies a header. All large attempts have the same ballot, so the random part of an
-   * attempt's id suffices.
+   * Identifies a header. An attempt's id includes its ballot and a random number. All large
+   * attempts have the same ballot, so {@code attempt} is only the random number.
    */
   private record HeaderId(long attempt, int slot) {}
 
@@ -246,9 +246,10 @@ final class IntentChecker {
   }
 
   /**
-   * Checks a step that was rejected because of a lock. An ordinary transaction must not have a
-   * lower ballot than an intent that blocks it: the transaction would keep its locks while waiting,
-   * and could deadlock with an intent that waits for them.
+   * Checks a step that was rejected because of a lock. Under wait-die, an ordinary transaction with
+   * a lower ballot than the blocking intent would wait and keep its locks. The intent's transaction
+   * may be waiting for those locks, which would be a deadlock. So the ordinary ballot must never be
+   * the lower one.
    */
   void checkLockConflict(AppliedStep step) {
     LockedKey conflict = step.result().getLocked();

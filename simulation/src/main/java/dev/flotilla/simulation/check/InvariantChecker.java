@@ -581,8 +581,8 @@ public final class InvariantChecker implements RunObserver {
 
   /**
    * Returns an upper bound for the group's clock (the replicated time of its log entries): the
-   * second-highest wall clock plus a tolerance. Advancing the group's clock takes a quorum, which
-   * has at least two nodes.
+   * second-highest wall clock plus a tolerance. The group's clock advances only to a time that the
+   * wall clocks of a quorum, so of at least two nodes, have reached.
    */
   private long maxClockMillis(int group) {
     long[] latest =

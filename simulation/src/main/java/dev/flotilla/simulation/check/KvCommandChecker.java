@@ -324,9 +324,10 @@ public final class KvCommandChecker implements CommandChecker {
   private void checkGet(int node, long index, ByteString key, QueryResult response) {
     int slot = Slots.of(key.toByteArray());
     slotOwnership.checkResponse(group, index, slot, response.getStatus());
-    // Access times are recorded to check that a slot's new group never serves it at an earlier time
-    // than its old group did. The keys whose changes KeyHistory records (CHECKED_PREFIX) are
-    // exempt, because the simulated clients also read them from replicas that may lag.
+    // Record the group's clock at this read. If the slot migrates, its new group must not serve it
+    // at an earlier clock time, or an expired key could reappear. Keys under CHECKED_PREFIX are
+    // skipped: clients also read them from lagging replicas, which may still answer after the slot
+    // has migrated.
     if (!key.startsWith(KeyHistory.CHECKED_PREFIX)
         && slotOwnership.servedAt(group, index).slots().get(slot)) {
       slotOwnership.recordAccess(slot, response.getClockMillis());

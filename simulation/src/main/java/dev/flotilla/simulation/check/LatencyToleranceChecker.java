@@ -52,8 +52,9 @@ public final class LatencyToleranceChecker {
         lastChangeNanos.put(group, world.timeline().nowNanos());
       }
       CoreStatus leader = world.leaderStatus(group);
-      // Ignore a leader until its membership is settled (committed and not joint): a group's first
-      // leader may be deposed by a competing candidate.
+      // Ignore a leader until its membership is settled (committed and not joint). A new group's
+      // first leader may be deposed by a competing candidate before it commits anything, and that
+      // election is not a violation.
       Long before =
           leader == null || !leader.membershipSettled()
               ? null

@@ -247,9 +247,10 @@ public final class PlannerStepChecker {
   private void checkTransfer(StartedStep step, ClusterState before) {
     step.require(!HealthChecker.isDegraded(before, step.to), "a degraded node gets no leadership");
     StartedStep last = transfers.put(step.group, step);
-    // The cooldown (the minimum time between optional changes to a group) may be missed, because
-    // the planner learns of the last transfer only from the old leader's reported status, and that
-    // node forgets the transfer on a restart.
+    // Two optional transfers in a group must be a cooldown period apart. But the planner learns of
+    // the last transfer only from the old leader's status report. So an early transfer is excused
+    // if that node has left the group, or may have failed to report the transfer, as after a
+    // restart.
     if (step.rule == PlacementRule.LEADERS
         && last != null
         && isWithinCooldown(step, last.atNanos)) {

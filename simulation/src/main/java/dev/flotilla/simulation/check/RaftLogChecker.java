@@ -133,8 +133,9 @@ final class RaftLogChecker {
    */
   record Committers(Set<Integer> voters, Set<Integer> outgoing) {
     /**
-     * Uses the leader's membership right after the commit. An uncommitted joint membership may be
-     * newer than the commit, so then only its outgoing voters count.
+     * Derives the voters from the leader's membership as observed after the commit. If that
+     * membership is joint and uncommitted, the leader may have appended it only after the commit,
+     * so only its outgoing voters are certain to have taken part.
      */
     static Committers of(CoreStatus status) {
       Membership membership = status.membership();
@@ -417,8 +418,8 @@ final class RaftLogChecker {
       return;
     }
     committed.add(term);
-    // If the leader lost power just as it committed, followers reveal the commit. They may not know
-    // the leader's membership, so the voters stay unknown.
+    // If the leader lost power just as it committed, this checker first sees the commit on a
+    // follower. A follower may not have the leader's membership, so no voters are recorded then.
     if (status.role() == Role.LEADER) {
       committers.put(index, Committers.of(status));
     }

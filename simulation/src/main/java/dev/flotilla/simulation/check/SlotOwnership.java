@@ -148,8 +148,8 @@ public final class SlotOwnership {
     }
     boolean isSource = id == move.getSource();
     boolean older = moveId < (isSource ? group.outgoing : group.incoming);
-    // A seal is rejected as early until the target's clock has reached the source's, because
-    // expired keys could otherwise reappear.
+    // A seal is rejected as early until the target's clock has reached the source's. A key that has
+    // expired at the source could otherwise be live again by the target's earlier time.
     marks.hitIf(
         result.getStatus() == MoveStatus.MOVE_STATUS_EARLY, CoverageMark.SEAL_WAITED_FOR_TIME);
     if (result.getMessage().contains("differs")) {

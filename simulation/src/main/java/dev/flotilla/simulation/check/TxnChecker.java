@@ -221,8 +221,8 @@ public final class TxnChecker {
           throw new Violation(
               UNCHANGED_RULE, key.key().toStringUtf8() + " has expired under its lock");
         }
-        // A read that is retried after waiting for a lock ignores newer locks in that slot, because
-        // their transactions had not committed when the read began.
+        // A read may succeed on a key with a locked write if the lock was taken after the read
+        // began. That transaction had not committed then, so the read may be ordered before it.
         marks.hitIf(
             key.change() != null && response.getStatus() == Status.STATUS_OK,
             CoverageMark.READ_PASSED_LATER_LOCK);
@@ -318,8 +318,8 @@ public final class TxnChecker {
 
   /**
    * Returns whether this is the request's first response, and otherwise checks that it equals the
-   * first. The request id excludes the slot, so this also detects a transaction that uses two
-   * primary slots.
+   * first. Groups deduplicate requests per slot, so a retry that chose another primary slot would
+   * run again. The model's request id has no slot, and so detects that too.
    */
   private boolean isFirstResponse(AppliedStep step, Commit commit) {
     Command command = step.command();

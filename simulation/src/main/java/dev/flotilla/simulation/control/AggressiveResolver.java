@@ -67,8 +67,9 @@ record AggressiveResolver(LockResolver.Node node, GroupCalls groups, int lockTim
   @Override
   public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
     Command.Builder step = Protobufs.parse(Command.parser(), command).toBuilder();
-    // Transactions that are too large for one log entry always have the ballot (priority in
-    // conflicts) 1. Make their Resolve, the request that releases locks, take several batches.
+    // The ballot (priority in conflicts) 1 identifies a transaction that is too large for one log
+    // entry. Limit its Resolve, the request that releases locks, to two records, so that the
+    // release takes several requests.
     if (step.getResolve().getAttempt().getBallot() == 1) {
       step.getResolveBuilder().setMaxRecords(2);
     }

@@ -30,8 +30,8 @@ public record SimulatedNodeCalls(
 
   @Override
   public CompletableFuture<Optional<NodeStatus>> status(int node, String address) {
-    // Only the failure detector makes a node request statuses. If the simulator has scheduled a
-    // fault that stalls this detector, the stall starts just after the statuses arrive.
+    // A node that requests statuses does so to assess the other nodes' health. If a stall of that
+    // assessment has been injected, it starts just after the statuses arrive.
     if (Topology.isNode(caller.endpoint())) {
       world.host(caller.endpoint()).healthFaults().onStatusRequest(world.timeline());
     }

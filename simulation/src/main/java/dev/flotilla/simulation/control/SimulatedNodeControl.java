@@ -185,7 +185,6 @@ final class SimulatedNodeControl implements NodeAgent.Node, LockResolver.Node {
 
   @Override
   public CompletableFuture<NodeStatus> status() {
-    // The argument omits the checksums of the replicas' state.
     return runtime.status(/* stateHash= */ false);
   }
 

@@ -246,7 +246,6 @@ public final class StepInterceptor {
 
   private <T> CompletableFuture<T> failAsLost() {
     world.coverage().hit(CoverageMark.STEP_DROPPED);
-    // The flag marks the request's outcome as unknown.
     return CompletableFuture.failedFuture(
         new MetaException(/* outcomeUnknown= */ true, "no answer"));
   }

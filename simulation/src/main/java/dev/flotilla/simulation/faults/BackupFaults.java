@@ -80,7 +80,8 @@ record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBacku
       if (follower != leader) {
         world.breakConnection(leader, follower);
         nemesis.cutLinkDuring(fault, follower, leader);
-        // Block this direction only after the follower has been notified of the broken connection.
+        // A cut link would also drop the follower's notification of the broken connection, so cut
+        // this direction only after that has arrived.
         world
             .timeline()
             .after(
@@ -91,10 +92,10 @@ record BackupFaults(World world, StepInterceptor stepInterceptor, SimulatedBacku
   }
 
   /**
-   * Ends the faults, and advances all node clocks to the latest one. Setting them back would not
-   * help: each group expires keys by a clock that follows its nodes' clocks but never goes back,
-   * and slots migrate only between groups whose clocks agree. Offsets of a day or more are ignored,
-   * because such a jump would expire the records that deduplicate clients' retries.
+   * Ends the faults, and advances all node clocks to the latest one, because slots migrate only
+   * between groups whose clocks agree. Setting the fast nodes back would not achieve that: a
+   * group's clock follows its nodes' clocks, but never goes back. Offsets of a day or more are
+   * ignored, because such a jump would expire the records that deduplicate clients' retries.
    */
   void heal() {
     backups.target().setDown(false);

@@ -207,13 +207,13 @@ public record Fault(Kind kind, int atMillis, int forMillis, int node, int group,
     /** The agent is killed after {@code amount} more writes to the backup storage. */
     AGENT_KILLED,
     /**
-     * {@code WriteChain} is a client whose sequential writes verify backups. The group that
-     * acknowledges its next write has all nodes but one killed.
+     * All nodes but one of a group are killed, as soon as that group acknowledges a write of {@code
+     * WriteChain}, the client whose sequential writes verify backups.
      */
     MAJORITY_LOST,
     /**
-     * The group's leader is disconnected from its followers, which notice immediately. All other
-     * processes still reach the old leader, so two leaders respond for a while.
+     * The group's leader is disconnected from its followers, which notice immediately and elect
+     * another. All other processes still reach the old leader, so two leaders respond for a while.
      */
     LEADER_DESERTED,
     /**

@@ -131,8 +131,8 @@ record PlacementFaults(World world, Operator operator, Nemesis nemesis) {
   /**
    * Returns whether the cluster can repair itself after losing the hosts: each group must keep a
    * majority, at most a third of the nodes may be lost, and three must remain. Each group must also
-   * have a leader, because a group's first election needs all initial members. A damaged host has
-   * lost data and not yet rejoined its groups.
+   * have a leader. A group without one may still await its first election, which in Flotilla needs
+   * the votes of all initial members. A damaged host has lost data and not yet rejoined its groups.
    */
   private boolean canTolerateLossOf(List<Host> victims) {
     // A node that the operator has begun to remove (drain) does not count.

@@ -18,11 +18,11 @@ import java.util.function.Consumer;
  * two-phase locking), which independent random delays would hardly ever produce. The id of a
  * transaction attempt selects its sequence.
  *
- * <p>A Begin step creates the leased primary lock, which decides the outcome, in the primary slot
- * ("anchor" on the wire), and Renew extends the lease. A rollback of that lock can arrive at any
- * time, from a lock resolver (the task that finishes abandoned transactions) that has aborted an
- * earlier copy of the Begin. An Abort only decides the outcome; a rollback is a Resolve, the
- * request that releases locks.
+ * <p>A Begin step creates the primary lock, which records the outcome, in the primary slot
+ * ("anchor" on the wire). The lock has a lease, which Renew extends. If the lease expires, a
+ * background task sends an Abort, which only decides the outcome, and then a rollback: a Resolve
+ * that drops the lock. A duplicate Begin may create the lock again, so a delayed rollback can reach
+ * a running transaction at any time.
  */
 record StaleSteps(World world, Consumer<Request> deliver) {
   /**
@@ -87,9 +87,9 @@ record StaleSteps(World world, Consumer<Request> deliver) {
       send(request, rollback(attempt), 0);
     } else if (Sequence.of(attempt) == Sequence.DUPLICATE_STEPS
         && step.getLargeStep().getLeaseMillis() == 0) {
-      // Duplicate every step but Begin and Renew. An attempt first locks keys, and then sends its
-      // writes to them, which have no effect without the locks. All its duplicates therefore get
-      // the same delay, which keeps that order.
+      // Duplicate every step but Begin and Renew. All duplicates of one attempt get the same delay,
+      // so that they stay in order. A duplicate write that overtook the duplicate step that locks
+      // its key would have no effect, and so test nothing.
       double exponent = Math.sqrt(new SplittableRandom(attempt.getRandom()).nextDouble());
       send(request, step, Math.round(StrictMath.pow(MAX_DUPLICATE_DELAY_MILLIS, exponent)));
     }

@@ -28,8 +28,8 @@ import java.util.function.Consumer;
  */
 public final class TxnFaults implements RequestFilter {
   /**
-   * An upper bound on the bytes that a simulation run writes. A disk whose free space no fault has
-   * set below this cannot have filled up.
+   * An upper bound on the bytes that a simulation run writes. A disk can therefore fill up only if
+   * a fault has reduced its free space to less than this.
    */
   public static final long MAX_BYTES_WRITTEN_PER_RUN = 8 << 20;
 
@@ -208,8 +208,9 @@ public final class TxnFaults implements RequestFilter {
     if (step.isResolve() && remainingDelayNanos > 0) {
       from.after(remainingDelayNanos, () -> send.accept(onReply));
     } else if (step == TxnStep.SNAPSHOT && faultPercent > 0) {
-      // Spread out the per-group reads of a snapshot, because only then could it see a partial
-      // transaction.
+      // A snapshot (a read-only transaction) reads each group separately. Delay those reads by
+      // different times, so that another transaction can commit between them, which tests that the
+      // snapshot never sees only half of it.
       from.after(random.nextLong(MAX_READ_DELAY_NANOS), () -> send.accept(onReply));
     } else if (step == TxnStep.LARGE_COMMIT
         && faultPercent > 0

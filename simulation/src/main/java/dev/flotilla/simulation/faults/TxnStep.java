@@ -77,7 +77,7 @@ public enum TxnStep {
    * part of a transaction.
    */
   static @Nullable TxnStep of(RequestOrBuilder request) {
-    // A roll call is a balancer's ReadIndex-style quorum check for cached reads.
+    // A roll call validates a balancer's read cache, and its body is not a Query.
     if (request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL) {
       return null;
     }

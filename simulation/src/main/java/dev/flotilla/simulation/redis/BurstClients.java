@@ -74,8 +74,8 @@ final class BurstClients {
     private boolean isBusy;
 
     void send(SimulatedRedisPort port) {
-      // If a commit's outcome is unknown, the balancer delays a MULTI's reply until it has found
-      // out, but reports the uncertainty for pipelined commands.
+      // Use both forms, because they handle a commit with an unknown outcome differently: a MULTI's
+      // reply waits until the outcome is known, whereas pipelined commands get a TIMEOUT error.
       boolean isMulti = random.nextBoolean();
       List<String> lines =
           isMulti

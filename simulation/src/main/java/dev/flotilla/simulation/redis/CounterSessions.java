@@ -28,9 +28,9 @@ final class CounterSessions {
   private static final int MAX_PAUSE_MILLIS = 60;
 
   /**
-   * A script that only reads; {@code ^} stands for a space within an argument. The balancer treats
-   * it like a write, which runs optimistically on a cached value that may be stale and is validated
-   * afterwards. The reply must be up to date even though nothing is written.
+   * A script that only reads; {@code ^} stands for a space within an argument. The balancer may run
+   * a script on a stale cached value, and must validate that value before it replies. This script
+   * checks that the validation also happens if nothing is written.
    */
   private static final String GET_SCRIPT = "EVAL return^redis.call('GET',KEYS[1]) 1 ";
 

@@ -101,7 +101,7 @@ final class DatabaseSizeClient {
   /** Sends a command through a random balancer. The reply is empty if the connection broke. */
   private void send(String command, Consumer<String> onReply) {
     idle = false;
-    // "Long-lived" keeps the connection open after sending. False disables stale reads.
+    // "Long-lived" keeps the connection open after sending.
     SimulatedRedisPort.Connection connection =
         ports.get(random.nextInt(ports.size())).connectLongLived(/* readsStale= */ false);
     connection.send(

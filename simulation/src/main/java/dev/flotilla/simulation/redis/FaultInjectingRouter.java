@@ -82,6 +82,7 @@ record FaultInjectingRouter(
       Command.Builder command = Protobufs.parse(Command.parser(), step.body()).toBuilder();
       if (command.getLargeStep().getLeaseMillis() > 0 && random.nextBoolean()) {
         command.getLargeStepBuilder().setLeaseMillis(random.nextInt(MAX_SHORT_LEASE_MILLIS));
+        // largeAnswer refers to the response's size in bytes, not to the kind of transaction.
         return router.executeStep(
             StepRequest.of(command, step.slot(), /* largeAnswer= */ false),
             maybeShortenTimeout(options));

@@ -76,12 +76,11 @@ final class HotKeyClients {
   }
 
   /**
-   * Closes a connection during a large job, and checks that the job still completes. Otherwise a
-   * client with a short timeout could never make progress.
+   * Closes a connection during a large job, and checks that the job still completes. If closing
+   * aborted the job, a client whose timeout is shorter than the job would abort every retry too.
    */
   private void disconnectDuringJob(SimulatedRedisPort port, String prefix) {
-    // The client of a long-lived connection keeps its sending side open after its commands. Here
-    // and below, false disables stale reads.
+    // The client of a long-lived connection keeps its sending side open after its commands.
     SimulatedRedisPort.Connection connection = port.connectLongLived(/* readsStale= */ false);
     inFlight++;
     connection.sendForLastReply(List.of(LargeJobClients.setAll(prefix)), _ -> {});

@@ -126,7 +126,8 @@ final class LargeJobClients {
    * the job.
    */
   private void pollUntilVisible(String prefix, int polls) {
-    // The MGET loads all keys into a balancer's cache.
+    // The occasional MGET makes a balancer cache the keys as absent, which tests that the job's
+    // commit invalidates all of them.
 
     send(
         COUNTED_DATABASE,

@@ -134,7 +134,7 @@ final class RedisStepGenerator {
 
   /**
    * Returns a script that sets all strings to one value unless they are already equal. If another
-   * client gets there first, the script's transaction ends without a write.
+   * client makes them equal first, the script writes nothing.
    */
   private RedisStep equalize(RedisKeySet keySet) {
     String value = value();

@@ -294,10 +294,12 @@ public final class RedisWorkload {
   }
 
   /**
-   * Reads a key under WATCH, and then writes in a MULTI. If the EXEC succeeds, the watched key must
-   * still have had the value that was read. However, WATCH does not detect an absent key that is
-   * created and deleted again, so the key may also be absent, unless it already had that value
-   * before the WATCH.
+   * Sends GET, WATCH and GET for a key, and then writes in a MULTI. If the EXEC succeeds, the key
+   * must still have had the value of the second GET.
+   *
+   * <p>There is one exception: the key is absent at the WATCH, is created before the second GET,
+   * and is deleted before the EXEC. The EXEC finds the key absent as at the WATCH, and succeeds. No
+   * value is written twice, so this sequence is possible only if the two GETs differ.
    */
   private void watchAndWrite(SimulatedRedisPort.Connection connection, RedisKeySet keySet) {
     String watched = generator.pick(keySet.strings);

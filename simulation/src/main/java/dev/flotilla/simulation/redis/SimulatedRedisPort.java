@@ -128,8 +128,8 @@ final class SimulatedRedisPort {
             new SingleThreadWorkers(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch,
             () -> RedisRelease.V7_4);
-    // The balancer's read cache. It is named after its roll calls, the ReadIndex-style quorum
-    // checks that confirm a group's leader and return the keys that have changed.
+    // The balancer's read cache, named after the requests (roll calls) with which it asks the
+    // groups which keys have changed.
     RollCalls cache = process.openCache();
     this.engine =
         new RedisEngine(

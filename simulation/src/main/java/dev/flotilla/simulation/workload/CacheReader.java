@@ -28,8 +28,8 @@ final class CacheReader extends SequentialClient {
   private static final long MAX_STALENESS_NANOS = 100_000_000;
 
   /**
-   * The round-trip time between balancer and nodes from which the cache adds that time to its
-   * staleness bound.
+   * The threshold for distant nodes. If the round trip between balancer and nodes takes at least
+   * this long, the cache may exceed {@link #MAX_STALENESS_NANOS} by one round trip.
    */
   private static final long LONG_ROUND_TRIP_NANOS = 25_000_000;
 
@@ -108,8 +108,8 @@ final class CacheReader extends SequentialClient {
             - MAX_STALENESS_NANOS
             - (roundTripNanos < LONG_ROUND_TRIP_NANOS ? 0 : roundTripNanos);
     CheckedLookup lookup = new CheckedLookup(world, process, keys, _ -> {});
-    // The cache serves the read only if a quorum has confirmed its contents since the given time.
-    // That time is so early that only the cache's own staleness bound applies.
+    // The second argument lets a client demand fresher data than the cache's own staleness bound
+    // does. Pass a time far in the past, so that the cache's bound is what gets tested.
     if (!process.openCache().readStale(lookup, oldest - 10 * MAX_STALENESS_NANOS)) {
       return false;
     }

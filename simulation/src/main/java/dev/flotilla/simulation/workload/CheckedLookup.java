@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A linearizable read from a simulated balancer's cache. Unlike a production read, it does not fall
- * back to reading from the leader. A hit must have been confirmed by roll calls (the balancer's
- * ReadIndex-style quorum checks) that were sent after the read began.
+ * back to reading from the leader. Before the cache returns a hit, it must send roll calls:
+ * requests by which a majority of the key's group confirms the leader, and the leader reports
+ * changed keys. This class checks that those requests were sent after the read began.
  */
 final class CheckedLookup extends Lookup {
   private final World world;

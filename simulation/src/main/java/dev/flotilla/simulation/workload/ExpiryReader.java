@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ExpiryReader extends SequentialClient {
   /**
-   * Forces a read from the leader. With a timeout below 500 ms, the balancer's router (its client
-   * for the groups) skips the cache, because a cached read must wait for a quorum to confirm the
-   * leader, which may stall.
+   * Forces a read from the leader. The balancer's router (its client for the groups) skips the
+   * cache for timeouts below 500 ms, which leave no time to try the cache and then fall back to the
+   * leader.
    */
   private static final CallOptions UNCACHED = new CallOptions(400_000_000, null);
 
@@ -145,8 +145,9 @@ final class ExpiryReader extends SequentialClient {
     }
     marks.hit(CoverageMark.EXPIRED_KEY_CACHED_AS_ABSENT);
     tracked.advanceTo(Stage.GONE);
-    // Only a committed timestamp may expire a cached key, because the next leader's clock may be
-    // behind a time that no majority has seen.
+    // The cache may report the key as expired only once a log entry's timestamp has reached the
+    // deadline. If it relied on one machine's clock, a later leader with a slower clock could serve
+    // the key again.
     if (loggedMillis.getAsLong() < tracked.deadlineMillis) {
       throw new Violation(
           "only the time of an entry lets a cached key expire",

@@ -118,9 +118,9 @@ public final class KvWorkload extends Workload {
   private static GroupWatcher.Expectation expectation(KvCommandChecker checker) {
     return new GroupWatcher.Expectation(
         (from, next) -> checker.changes(WATCHED_PREFIX, from, next),
-        // Ignore the version field, which carries the key's revision and is checked separately.
-        // Expected events come from command results, and a delete that returns the old value does
-        // not report that revision.
+        // Compare events without their version field, which holds the key's revision and is checked
+        // separately. The expected events are built from command results, and the result of a
+        // delete that returns the old value lacks that revision.
         event -> event.toBuilder().setKv(event.getKv().toBuilder().clearVersion()).build(),
         // Any revision may be reported as compacted, because a replica loses its change history on
         // restart.

@@ -53,8 +53,8 @@ final class MisroutedReader extends SequentialClient {
           .getGetBuilder()
           .setKey(ByteString.copyFromUtf8(Operations.key(random.nextInt(plan.keys()))));
     } else {
-      // A listing that overlaps a move could miss keys. With followsMoves, a client declares that
-      // it detects this. A group that has taken part in a move rejects listings without the flag.
+      // A group that has taken part in a move rejects a listing unless followsMoves declares that
+      // the client can handle moves.
       query.getListBuilder().setLimit(1_000).setMaxBytes(1 << 20).setFollowsMoves(true);
     }
     Request.Builder request =

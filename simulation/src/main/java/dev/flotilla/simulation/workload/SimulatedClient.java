@@ -36,8 +36,8 @@ final class SimulatedClient extends SequentialClient {
 
   /**
    * The mean number of puts per put that reuses the previous sequence number, like a client that
-   * restarts with a stale counter. Only puts reuse numbers, because their unique values cannot be
-   * mistaken for retries.
+   * restarts with a stale counter. Only puts reuse numbers: each has a unique value, so the group
+   * can tell it from a retry of the previous command.
    */
   private static final int REUSE_SEQ_EVERY = 20;
 

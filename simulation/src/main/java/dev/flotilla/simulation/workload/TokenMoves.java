@@ -59,8 +59,9 @@ final class TokenMoves {
   }
 
   /**
-   * Checks that no transaction reported as rejected has taken effect. Token moves are good at
-   * exposing that error: they have no conditions, so a delayed commit request could still succeed.
+   * Checks that no transaction reported as rejected has taken effect, as could happen if its commit
+   * request arrived late. Token moves expose that error well, because they have no conditions that
+   * would make the late request fail anyway.
    *
    * @param history the writes that the groups have actually applied
    */

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 final class TxnCaller {
   /**
    * The timeouts to choose from. Most are shorter than the time for which a crashed coordinator's
-   * locks remain, so that such locks block few clients.
+   * locks remain, so a client that meets such a lock usually gives up and continues with other
+   * requests.
    */
   private static final List<Integer> TIMEOUT_MILLIS =
       List.of(30, 30, 60, 60, 60, 60, 120, 120, 120, 120, 250, 250, 250, 500, 1_000, 5_000);

@@ -125,8 +125,8 @@ final class BalancerLink implements NodeChannel {
         request.getTimeoutMillis(),
         () -> complete(id, failureReply(ErrorCode.ERROR_CODE_TIMEOUT, command)));
     Runnable arrival = () -> arrive(bytes, id, connectionId);
-    // A real node answers roll calls on its network threads, so some are held back to arrive in the
-    // middle of an event-loop iteration.
+    // A real node answers roll calls on its network threads, concurrently with its event loop. To
+    // simulate that, some are delivered in the middle of an event-loop iteration.
     Runnable delivery =
         isRollCall(request) ? () -> world.host(node).delayedRollCalls.deliver(arrival) : arrival;
     world

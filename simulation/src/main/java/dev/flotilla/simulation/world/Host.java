@@ -73,8 +73,8 @@ public final class Host {
   private final HostHealthFaults healthFaults = new HostHealthFaults();
 
   /**
-   * Roll calls (the quorum checks that validate a balancer's read cache), held back so that they
-   * arrive in the middle of a pass, as they can on a real node's network threads.
+   * Holds back some of the balancers' cache validation requests (roll calls), so that they arrive
+   * in the middle of a pass, as they can on a real node's network threads.
    */
   final DelayedRollCalls delayedRollCalls;
 
@@ -445,8 +445,8 @@ public final class Host {
    * @param randomBits a random number that selects the file, the byte and the bit
    */
   public void flipBit(long randomBits) {
-    // Skip the WAL unless it is sealed (a later record proves each record durable), because damage
-    // in its tail would otherwise look like a torn write.
+    // Skip the WAL unless it is sealed (a later record proves each record durable). Recovery would
+    // mistake damage in an unsealed tail for a torn write, and silently drop the tail.
     boolean sealed = process != null && process.runtime().loop().isLogSealed();
     kill();
     changeDisk(this::syncAllFiles);

@@ -84,8 +84,8 @@ public final class HostDiskFaults implements SimulatedDisk.Faults {
       case SYNC -> {
         maybeCutPower();
         // A real node answers roll calls (the balancers' quorum checks for cached reads) on other
-        // threads while it waits for the disk. To imitate that, the simulator delays some and
-        // delivers them here.
+        // threads while it waits for the disk. To imitate that, the simulator holds some roll calls
+        // back, and delivers them here, in the middle of a sync.
         host.delayedRollCalls.release();
         if (syncNanos > 0 && host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
           host.clock().addDiskDelay(syncNanos);

@@ -21,8 +21,8 @@ public final class HostHealthFaults {
 
   /**
    * Called when the driver requests the nodes' status reports. A scheduled stall starts after the
-   * reports arrive but before they are evaluated, so that the driver assesses the nodes right after
-   * the stall.
+   * reports arrive but before they are evaluated. When the stall ends, the driver thus has to
+   * assess the nodes from reports that are as old as the stall was long.
    *
    * @param timeline the simulation's virtual clock and scheduler
    */
@@ -61,8 +61,8 @@ public final class HostHealthFaults {
   }
 
   /**
-   * Ends the faults. A stall in progress is not shortened, so that the driver's tasks stay in
-   * order.
+   * Ends the faults. A stall in progress is not shortened: the driver's delayed tasks are already
+   * scheduled for the stall's end, and newer tasks would overtake them.
    */
   void heal() {
     nextStallNanos = 0;

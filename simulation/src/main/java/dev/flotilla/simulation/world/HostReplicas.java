@@ -77,8 +77,8 @@ public final class HostReplicas {
   }
 
   /**
-   * Prevents a node that has lost its disk from bootstrapping its groups again (H50 in
-   * docs/internals/hazards.md).
+   * Prevents a node that has lost its disk from bootstrapping its groups again, which could create
+   * a second, empty copy of an existing group (H50 in docs/internals/hazards.md).
    */
   void onDiskLost() {
     bootstraps.replaceAll(

@@ -72,8 +72,8 @@ public final class RouterProcess implements Executor {
   /**
    * Reports an inflated round-trip time to a cache, so that the cache keeps several roll calls in
    * flight, as it does for nodes in another data center. The reported time is the shortest that
-   * counts as remote, because a long one would also raise the maximum age of the records that the
-   * cache returns to clients that accept stale reads.
+   * counts as remote. The cache would add a long round trip to the age that it allows for stale
+   * reads, and that limit should stay unchanged.
    */
   private record InflatedLatency(NodeConnections delegate) implements NodeConnections {
     @Override

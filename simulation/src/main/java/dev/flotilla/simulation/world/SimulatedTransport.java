@@ -81,9 +81,9 @@ final class SimulatedTransport implements Transport {
           world.observer().onReceive(world.host(toNode), arrived);
           target.onMessages(host.id(), arrived);
         });
-    // Balancers validate their read caches with requests called roll calls, which a real node
-    // answers concurrently with its event loop. To imitate that, the simulator delays some of them
-    // until a point such as this one, in the middle of the loop's work.
+    // A real node answers roll calls (the requests with which balancers validate their read caches)
+    // on other threads, while its event loop is in the middle of its work. The simulator has one
+    // thread, so it imitates that by holding some roll calls back and delivering them here.
     host.delayedRollCalls.release();
   }
 

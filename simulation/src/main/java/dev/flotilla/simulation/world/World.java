@@ -230,8 +230,9 @@ public final class World {
   }
 
   /**
-   * Gives each balancer process a read cache, and enables adversarial timing for the roll calls
-   * (ReadIndex-style quorum checks) that validate the caches.
+   * Gives each balancer process a read cache. A cache validates its entries with roll calls,
+   * requests by which a group's replicas confirm their leader and report changed keys. The
+   * simulated nodes then receive some roll calls at adversarial moments.
    */
   public void openCaches() {
     hasReadCaches = true;
@@ -252,8 +253,8 @@ public final class World {
   }
 
   /**
-   * Returns whether the caches treat all nodes as distant, and so keep several roll calls in
-   * flight.
+   * Returns whether this run overstates the round-trip times to the nodes, which makes the caches
+   * keep several roll calls in flight.
    */
   boolean overlapsRollCalls() {
     return hasReadCaches && overlapsRollCalls;

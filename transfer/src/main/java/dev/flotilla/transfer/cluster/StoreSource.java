@@ -204,9 +204,10 @@ public final class StoreSource implements KeySource {
         reportUnreadable(name, e);
         throw new AbandonedValueException();
       }
-      // hasChanged covers any change during the read. Elements may be missing or repeated if a list
-      // changed between two chunks (hasShifted), or if the key was deleted or recreated
-      // (wasReplaced).
+      // An RDB export rereads the collection after any change. AS_STORED output cannot be
+      // retracted, so it rereads only before the first element is passed on, and only if elements
+      // may be missing or repeated: a list changed between two chunks (hasShifted), or the key was
+      // deleted or recreated (wasReplaced).
       boolean isStale =
           mode == Mode.FOR_REDIS
               ? reader.hasChanged()

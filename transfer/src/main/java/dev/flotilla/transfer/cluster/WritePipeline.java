@@ -139,8 +139,9 @@ final class WritePipeline {
   }
 
   private void sendAsTransaction(List<Write> writes) {
-    // To deduplicate retries, the first key's slot stores a transaction's results until that slot's
-    // next transaction. Putting the lowest slot first keeps the number of such slots small.
+    // To deduplicate retries, a transaction's results are stored in its first key's slot, until
+    // that slot's next transaction replaces them. With the lowest slot first, the import's
+    // transactions use the same few slots, and so leave few results behind.
     Write lowest =
         Collections.min(writes, Comparator.comparingInt(write -> Slots.of(write.key.name())));
     Collections.swap(writes, 0, writes.indexOf(lowest));

@@ -29,8 +29,8 @@ import org.jspecify.annotations.Nullable;
 public final class EtcdCopy {
   /**
    * How far {@link #keepTargetRevisionAhead} raises the target's revision above the source's, which
-   * keeps growing while clients migrate. The margin is large because each raise compacts the
-   * target.
+   * keeps growing while clients migrate. Each raise also discards (compacts) the target's history
+   * below the new revision, so a large margin keeps raises rare.
    */
   public static final long REVISION_HEADROOM = 1_000_000;
 
@@ -48,7 +48,10 @@ public final class EtcdCopy {
   /** A lower bound on the target's compaction revision. */
   private long compacted;
 
-  /** The revision up to which the target's keys are deleted if the source lacks them. */
+  /**
+   * If pruning was requested, the target's revision when the copy began, and otherwise 0. A target
+   * key last written at or before this revision is deleted if the source lacks it.
+   */
   private long prunedUpTo;
 
   /** The statistics of one pass over both stores. */
@@ -132,9 +135,10 @@ public final class EtcdCopy {
   }
 
   /**
-   * Returns the source's current revision, and keeps the target's revision above it. Fencing tokens
-   * then keep increasing when a client migrates, and a watch that resumes from a source revision
-   * gets a compaction error.
+   * Returns the source's current revision, and keeps the target's revision above it. A client that
+   * uses revisions as fencing tokens then sees them keep increasing when it switches to the target.
+   * A watch that resumes there from a source revision gets a compaction error, instead of unrelated
+   * events.
    */
   public long keepTargetRevisionAhead() throws CopyException, InterruptedException {
     long sourceRevision = source.range(countOnlyRequest()).getHeader().getRevision();

@@ -60,8 +60,9 @@ final class TargetWriter {
 
   /**
    * Deletes the key unless it has a lease in the target. Leased keys are never copied, so such a
-   * key was written by a client that has already switched to the target, and must outlive that
-   * client's old lease in the source.
+   * key was written by a client that has already switched to the target. When that client's old
+   * lease expires, the source deletes its key of the same name, and copying that delete would
+   * remove the new key.
    */
   void deleteUnlessLeased(ByteString key) throws CopyException, InterruptedException {
     deleteIf(Compare.newBuilder().setKey(key).setTarget(CompareTarget.LEASE).setLease(0));

@@ -63,8 +63,8 @@ public final class InputFile implements Closeable {
     }
     if (file != null && isRegular) {
       in.close();
-      // Rewind a channel instead of reopening the file: on some systems, /dev/stdin shares its
-      // position with standard input.
+      // Rewind a channel instead of reopening the file. The path may be /dev/stdin, which on some
+      // systems reopens at the current position rather than at the start.
       SeekableByteChannel channel = Files.newByteChannel(file);
       long start = channel.position();
       return new InputFile(

@@ -142,8 +142,9 @@ final class ElementJson {
     if (score.isMissingNode()) {
       throw new IllegalArgumentException("it has no score");
     }
-    // Parse the score from text, so that a number outside the range of doubles is rejected, as in
-    // ZADD.
+    // Convert the score from text, so that a number outside the range of doubles is rejected, as in
+    // ZADD. A JSON number that has already overflowed prints as "Infinity", which must not pass as
+    // an intended infinite score.
     boolean isParsable =
         score.isString() || (score.isNumber() && !score.asString().contains("Inf"));
     return Floats.parse(ByteString.copyFromUtf8(isParsable ? score.asString() : ""))

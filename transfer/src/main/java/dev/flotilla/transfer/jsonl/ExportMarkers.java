@@ -13,7 +13,8 @@ import tools.jackson.databind.node.ObjectNode;
 /**
  * Writes and checks the markers that show whether a JSON Lines export is complete. Every line has
  * the field {@value #MARK}, and the last line has the number of keys in {@value #TOTAL}. An export
- * without keys is one line with only the total, because a failed export produces empty output.
+ * without keys is one line with only the total, to distinguish it from the empty output of an
+ * export that failed at the start.
  *
  * <p>The markers are fields rather than separate lines, so that programs can treat each line as a
  * key, and exports may be sorted or concatenated. Lines without a marker are not counted, and a

@@ -157,10 +157,10 @@ final class ChangeReplicator implements AutoCloseable {
   }
 
   /**
-   * Stops CLIENT TRACKING on the target, which detects other clients' writes, and drops the cached
-   * element hashes of the target's lists, which such writes would invalidate. While the shard is
+   * Stops CLIENT TRACKING on the target, which detects other clients' writes. While the shard is
    * unverified, the migration may write over Flotilla's native protocol instead of the tracked
-   * connection, and tracking would mistake those writes for another client's.
+   * connection, and tracking would mistake those writes for another client's. Also drops the cached
+   * element hashes of the target's lists, because a list could now change unnoticed.
    */
   private void stopTracking() {
     targetChanges.close();
@@ -177,7 +177,7 @@ final class ChangeReplicator implements AutoCloseable {
 
   /**
    * Returns whether all keys should be compared. Missed changes trigger a comparison even if
-   * verification is impossible, because that shortens the final comparison.
+   * verification is impossible, so that fewer differences remain to be copied at cutover.
    */
   boolean needsComparison() {
     return hasLostChanges || (state != State.VERIFIED && unverifiableReason().isEmpty());
@@ -207,7 +207,8 @@ final class ChangeReplicator implements AutoCloseable {
     changes += batch.keys.size();
     if (batch.lossReason != null) {
       onChangesLost(batch.lossReason);
-      // A dirty key that a restarted source lacks was lost, not deleted, so its copy must be kept.
+      // Copying a dirty key that the source lacks would delete it from the target. A restarted
+      // source may have lost such keys, so forget them to keep their copies.
       if (!copy.hasSameDataset(copy.state())) {
         dirtyKeys.clear();
       }

@@ -35,8 +35,9 @@ record CommandCounters(Map<String, Long> calls) {
    * may have hidden one.
    */
   Optional<String> findCommandSince(CommandCounters earlier, Pattern commands) {
-    // The earlier INFO call was counted after its reply, so the INFO count must have risen unless
-    // there was a reset.
+    // A count that has fallen reveals a reset. So does an INFO count that has not risen: Redis
+    // counts a call after replying, so the INFO call that produced the earlier counts must have
+    // added one.
     if (earlier.calls.entrySet().stream()
         .anyMatch(old ->
             calls.getOrDefault(old.getKey(), 0L)

@@ -31,8 +31,8 @@ public record CopyTarget(
         server.inDatabase(database); // Flotilla's INFO reports the policy of the selected database.
     Map<String, String> info = server.info();
     boolean hasPolicy = !info.getOrDefault("maxmemory_policy", "noeviction").equals("noeviction");
-    // A Flotilla quota on part of a database, or a policy that a hosted service hides, shows only
-    // in the eviction count.
+    // INFO shows no policy if a Flotilla quota evicts from only part of the database, or if a
+    // hosted Redis service hides the setting. Past evictions are then the only evidence.
     return !info.getOrDefault("evicted_keys", "0").equals("0")
         || (hasPolicy && (isFlotilla || !"0".equals(info.get("maxmemory"))));
   }

@@ -51,7 +51,8 @@ public final class DirectWrites {
               ? null
               : key.withObserver(element -> {
                 if (element.bytes() > maxValueBytes) {
-                  // skips the key, which the read may have truncated
+                  // Skip the key, because the read from Redis may have truncated an element this
+                  // large.
                   throw new AbandonedValueException();
                 }
               });
@@ -74,8 +75,9 @@ public final class DirectWrites {
       try {
         target.flush(); // A write in flight must finish before the batch is retried.
       } catch (TransferException flushFailure) {
-        // Rethrow the failure of the read from Redis, because that connection must not be read any
-        // further.
+        // Rethrow the failure of the read from Redis rather than this one. After a
+        // TransferException, write() would fall back to the Redis protocol, and keep reading from
+        // the failed connection.
         e.addSuppressed(flushFailure);
       }
       throw e;

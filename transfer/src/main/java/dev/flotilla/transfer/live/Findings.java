@@ -29,7 +29,8 @@ final class Findings {
 
   /**
    * The reasons why the scan of the source may be incomplete or stale. Any such reason forbids
-   * deleting keys from the target.
+   * deleting keys from the target, because a key that the scan missed would seem to exist only
+   * there.
    */
   final Set<String> sourceProblems = new LinkedHashSet<>();
 

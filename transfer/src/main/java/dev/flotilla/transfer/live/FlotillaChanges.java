@@ -196,8 +196,7 @@ public final class FlotillaChanges implements ChangeFeed {
         ByteString key =
             ByteString.copyFrom(stored.substring(RedisKeys.prefix(database).size()).toByteArray());
         if (scope.includes(database, key)) {
-          // The argument false says that, if the key is a Redis stream, the change may have
-          // affected its existing entries rather than only appended or trimmed some.
+          // If the key is a Redis stream, assume that its existing entries may have changed too.
           batch.add(
               new DatabaseKey(database, key), change.getExpired(), /* keepsOldEntries= */ false);
         }

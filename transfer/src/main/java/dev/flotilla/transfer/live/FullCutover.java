@@ -72,7 +72,8 @@ final class FullCutover {
         isStillWritten |= lateChanges.hasWrites;
         isUninterrupted &=
             after.get(i).isSameInstanceAs(before.get(i)) && lateChanges.lossReason == null;
-        // If eviction explains the repaired keys, they do not indicate an active writer.
+        // A repaired key normally suggests a write to the source, but not if the target may have
+        // evicted that key.
         wasIdle &=
             wasIdle(i, round, mayHaveEvictedKeys || sum(each -> each.repaired + each.deleted) == 0);
       }
@@ -94,8 +95,7 @@ final class FullCutover {
             .add("The source was lost during the comparison. Copy again.");
       }
       long keys = sum(shard -> shard.keys);
-      // The two key counts are equal, because every compared key was read after the writers
-      // stopped.
+      // "keys" is passed twice: as the total, and as the number read after the writers stopped.
       return new CutoverOutcome(
           findings,
           after,
@@ -143,9 +143,10 @@ final class FullCutover {
   /**
    * Returns whether a shard's source had no writes during the comparison, which could have changed
    * an already compared key. An unchanged write counter ({@code rdb_changes_since_last_save})
-   * proves this. But some servers have no counter, and the counter includes keys outside the
-   * migration's scope and, on a replica, expirations. In those cases the proof is a further
-   * comparison that finds no difference.
+   * proves this. If the server has no such counter, a comparison that finds no difference is
+   * accepted instead. The counter can also change harmlessly, through keys that are not being
+   * migrated or, on a replica, through expirations. In those cases a second or later comparison
+   * must find no difference.
    */
   private boolean wasIdle(int shard, int round, boolean foundNoDifference) {
     SourceState current = after.get(shard);

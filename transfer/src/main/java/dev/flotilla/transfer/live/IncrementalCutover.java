@@ -50,8 +50,9 @@ final class IncrementalCutover {
 
     long checkedBefore = sum(shard -> shard.dirtyKeys.checkedKeys());
     for (ChangeReplicator shard : shards) {
-      // The earlier comparison ran during writes. Mark the keys that could not be copied as dirty,
-      // and compare again those that only the target had.
+      // The earlier comparison ran during writes, so its differences may no longer exist. This call
+      // schedules another copy of the keys that could not be copied, and compares again those that
+      // only the target had.
       shard.recheckFindings();
     }
     List<SourceState> states = inspectSources();
@@ -79,7 +80,8 @@ final class IncrementalCutover {
       isStillWritten |= round == MAX_CONSUMER_GROUP_ROUNDS;
     }
     List<Findings> findings = shards.stream().map(ChangeReplicator::findings).toList();
-    // Copying a key again may have made the target evict one that was already compared.
+    // If the target evicts keys when it is full, a repair may have displaced a key that was already
+    // compared. Only a comparison of all keys would find that.
     if (findings.stream().anyMatch(Findings::mayHaveEvictedKeys)) {
       return Optional.empty();
     }
@@ -148,10 +150,11 @@ final class IncrementalCutover {
   }
 
   /**
-   * Returns whether stream consumers may still be active. Consumers trigger no notifications, so
-   * the source's write counter ({@code rdb_changes_since_last_save} in INFO) must rule them out. If
-   * there is no counter, or it includes other keys, two reads of the consumer groups must agree
-   * instead.
+   * Returns whether stream consumers may still be changing their consumer groups, which sends no
+   * notification. An unchanged write counter at the source ({@code rdb_changes_since_last_save} in
+   * INFO) rules that out. If there is no counter, or it also counts writes to keys that are not
+   * migrated, it suffices that two consecutive reads of the consumer groups were equal ({@code
+   * readingsAgree}).
    */
   private boolean mayHaveUnreportedWrites(
       List<SourceState> before, List<SourceState> after, boolean readingsAgree) {

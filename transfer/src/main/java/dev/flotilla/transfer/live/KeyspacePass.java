@@ -57,8 +57,8 @@ final class KeyspacePass {
           copy.source.server,
           database,
           keys -> {
-            // write() returns why keys could not be copied. False lets it bypass the target's Redis
-            // port, and write through Flotilla's own protocol.
+            // write() returns why keys could not be copied. An untracked write may use Flotilla's
+            // own protocol instead of the target's Redis port.
             recordBatch(database, keys, copy.write(database, keys, /* isTracked= */ false), before);
             return observer.onBatch(keys.size(), 0);
           });
@@ -190,8 +190,9 @@ final class KeyspacePass {
     if (deletesTargetOnlyKeys
         && copy.hasSameDataset(inspectSource())
         && findings.sourceProblems.isEmpty()) {
-      // Do not count keys that are about to expire. A copy may expire slightly after its original,
-      // and counting it would wrongly suggest that a client is still deleting keys in the source.
+      // The migration takes deletions as a sign that a client is still writing to the source. So do
+      // not count keys that are about to expire in the target, whose originals may simply have
+      // expired slightly earlier.
       int longLived = copy.longLivedInTarget(database, keys).size();
       long deleted =
           copy

@@ -105,7 +105,8 @@ final class MissingFeatures {
             .mapToObj(names::get)
             .toList();
     List<List<ByteString>> commands = new ArrayList<>();
-    // RespKey reads a key from Redis. Only field names are needed, so it gets a dummy clock.
+    // RespKey reads a key from Redis. Only the field names are used here, so the clock and the
+    // reader for expiry times are dummies.
     for (RespKey hash : RespKey.open(source, hashes, () -> 0, FieldExpiryReader.IGNORED)) {
       hash.read(element -> {
         if (element instanceof Element.Field field && !found.containsKey(hash.name())) {

@@ -144,9 +144,9 @@ public final class RedisChanges implements ChangeFeed {
 
   @Override
   public ChangeBatch take(boolean upToNow) throws InterruptedException {
-    // catchUp waits until all earlier notifications have arrived. The batch of changed keys is
-    // removed from the subscription last, so that it is not lost if an earlier call fails. A loss
-    // reason says why the batch may be incomplete.
+    // catchUp() waits until all earlier notifications have arrived. active.take() removes the
+    // collected keys from the subscription, so it comes last: if a request to the source throws,
+    // the keys remain for the retry. A loss reason says why the batch may be incomplete.
     ChangeSubscription active = Objects.requireNonNull(subscription);
     String lossReason;
     if (failovers == source.failovers() && active.catchUp()) {

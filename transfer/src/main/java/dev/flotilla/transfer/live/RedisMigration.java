@@ -113,9 +113,10 @@ public final class RedisMigration implements AutoCloseable {
   }
 
   /**
-   * Returns whether the target may legitimately have keys that the source lacks. Several migrations
-   * with {@code --overwrite} may start together on an empty target. Such keys then belong to
-   * another migration, provided that no deletion at this source can have been missed.
+   * Returns whether the target may legitimately have keys that the source lacks. That is possible
+   * even if the target was empty at first, because several migrations with {@code --overwrite} may
+   * fill it concurrently. But if this migration has missed any changes, such a key could also be
+   * its own leftover copy of a key that the source has deleted.
    */
   private boolean mayHaveUnrelatedKeys(boolean hadKeys) {
     return hadKeys
@@ -145,7 +146,8 @@ public final class RedisMigration implements AutoCloseable {
     for (ChangeReplicator shard : shards) {
       CopyTarget target = shard.copy.target;
       for (int database : shard.copy.scope.databasesBelow(target.databases())) {
-        // The visitor stops the scan at the first keys, which makes it return -1.
+        // The visitor stops the scan as soon as it gets a key, and a stopped scan returns -1. Any
+        // other result thus means that there are no keys.
         if (shard.copy.scan(target.server(), database, _ -> false) >= 0) {
           continue;
         }
@@ -297,8 +299,9 @@ public final class RedisMigration implements AutoCloseable {
       blockers.add(
           "Keys may have been deleted at the source without a notification, and their copies remain.");
     }
-    // Functions and indexes belong to a whole server. If some keys are not migrated, they may serve
-    // another application.
+    // Functions and indexes belong to a whole server. If some keys are not migrated, the functions
+    // and indexes may belong to the application that uses those keys, so leaving them behind is
+    // only a warning.
     boolean skipsKeys =
         !firstShard().scope.isUnfiltered()
             && (skipsDatabases

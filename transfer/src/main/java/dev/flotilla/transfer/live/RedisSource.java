@@ -120,7 +120,8 @@ public sealed class RedisSource permits FlotillaSource {
   /**
    * Returns a message if a scan returned fewer keys than the source counts. A proxy may scan only
    * one of its servers, and a server may hide keys from a user. INFO's count is used only for
-   * persistent keys (those without a TTL), because the rest may include expired keys.
+   * persistent keys (those without a TTL), because INFO may still count expired keys, which a scan
+   * omits.
    *
    * @param seen the number of keys that the scan of the database returned
    * @param before the source's state when that scan began

@@ -49,8 +49,8 @@ final class ReplicationLoop {
   private void replicate() throws InterruptedException {
     long start = host.nanoTime();
     for (ChangeReplicator shard : shards) {
-      // With false, the first call takes only the change notifications that have already arrived,
-      // and the second may postpone large keys, which are expensive to copy.
+      // Take only the change notifications that have already arrived. The backoff postpones large
+      // keys, which are expensive to copy.
       shard.collectChanges(/* upToNow= */ false);
       shard.repairDirtyKeys(/* ignoresBackoff= */ false);
     }
@@ -118,8 +118,9 @@ final class ReplicationLoop {
       shard.compareAll((sourceKeys, targetKeys) -> {
         progress.advance(sourceKeys, targetKeys);
         replicateIfDue();
-        // If the cutover is requested early, finishing this scan is still fastest, provided that it
-        // can verify the shards.
+        // Continue even if the operator has already requested the cutover, which would otherwise
+        // have to compare all keys from the start. Stop only if the shards cannot be verified
+        // anyway.
         return !isStopped.getAsBoolean() || unverifiableReason().isEmpty();
       });
     }

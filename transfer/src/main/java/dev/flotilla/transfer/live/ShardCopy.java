@@ -130,7 +130,8 @@ public final class ShardCopy implements AutoCloseable {
   /**
    * Sets the fast path that writes to Flotilla with the native protocol, or null for none. The path
    * is unused while the migration watches the target for other clients' writes with CLIENT
-   * TRACKING, which would report native writes as foreign.
+   * TRACKING. NOLOOP hides only the writes of the tracking Redis connection, so native writes would
+   * look like another client's.
    */
   public ShardCopy withDirectWrites(@Nullable DirectWrites writes) {
     directWrites = writes;
@@ -182,8 +183,9 @@ public final class ShardCopy implements AutoCloseable {
 
   private SourceState readState() {
     SourceState now = source.state();
-    // A promoted replica reports its old master's replication id, but so does a master that
-    // restarted from an old snapshot. Therefore also require that a failover to another address was
+    // Trust a new server only if it is a promoted replica, which has the old master's data.
+    // wasPromotedFrom() compares replication ids, which also match for a master that has restarted
+    // from an old snapshot and lost writes. So also require that a failover to another address was
     // observed.
     if (now.isSameInstanceAs(trustedState)
         || (failovers.count() > failoversAtTrustedState && now.wasPromotedFrom(trustedState))) {
@@ -301,7 +303,8 @@ public final class ShardCopy implements AutoCloseable {
               keepsOldEntries && outages == outagesBefore,
               target.server().inDatabase(key.database()),
               writer(key.database(), clock));
-      // Fields that expire between the reads of a delta look like differences.
+      // DeltaSync reads the source and the target at different times, so a hash field that expires
+      // in between looks like a difference. Compare the hash again before reporting one.
       return result == DeltaSync.Result.DIFFERS
               && original.type() == KeyType.HASH
               && fieldExpiryLossReason == null

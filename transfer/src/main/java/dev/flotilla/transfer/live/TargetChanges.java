@@ -107,9 +107,10 @@ final class TargetChanges implements AutoCloseable {
               batch.add(
                   new DatabaseKey(0, name), /* hasExpired= */ false, /* keepsOldEntries= */ false));
     } else if (watchStarts == null) {
-      // An invalidation without keys means a flush. Flotilla also sends one when its watch merely
-      // lags, so if it reports its watch's start count, missedInvalidations() checks that count
-      // instead.
+      // An invalidation without keys means that any key may have changed, as after a flush. A
+      // Flotilla balancer also sends one when its watch merely lags and nothing is lost. So the
+      // message is ignored if watchStarts is known, from which missedInvalidations() detects real
+      // losses.
       batch.lossReason = target.isFlotilla() ? MISSED_INVALIDATIONS : "The target was flushed";
     }
   }

@@ -85,7 +85,8 @@ final class ConsumerGroupReader {
         id = RedisReplies.streamId(item(entry, 0));
         ByteString owner =
             item(entry, 1) instanceof Reply.Bulk name ? name.value() : ByteString.EMPTY;
-        // The idle time is negative after XNACK, so that the entry can be claimed immediately.
+        // Redis reports a negative idle time for an entry that XNACK has released. Such an entry
+        // gets the delivery time 0, so that its copy can be claimed immediately too.
         long idle = integer(item(entry, 2));
         elements.accept(
             new Element.Pending(
@@ -100,8 +101,8 @@ final class ConsumerGroupReader {
     if (!(reply instanceof Reply.Failure)) {
       return RedisReplies.items(reply);
     }
-    // A group that is destroyed while it is read counts as empty. The live migration that reads it
-    // is notified of that change, and reads the key again.
+    // A group that is destroyed during this read counts as empty. The migration is notified that
+    // the stream has changed, and reads the stream again.
     if (!text(reply).startsWith("NOGROUP")) {
       errorHandler.accept(reply);
     }

@@ -152,9 +152,10 @@ public final class DeltaSync {
     if (surplusBytes > MAX_SURPLUS_BYTES || copy.type() != type) {
       return Result.FAILED;
     }
-    // XDEL raises the highest deleted id, which XSETID cannot reset. A surplus entry above the
-    // source's highest deleted id was trimmed during the read, and is removed when the key is next
-    // synced.
+    // A surplus stream entry above the source's highest deleted id was not deleted there, but
+    // trimmed during the read. Removing it with XDEL would raise the copy's highest deleted id
+    // above the source's, which XSETID cannot undo. So leave the entry for the key's next sync to
+    // trim.
     TreeStream.Id maxDeleted = original.stream().header().maxDeletedId();
     // The count of added entries is -1 if the source does not report it.
     boolean leavesEntries =

@@ -129,8 +129,9 @@ public final class RespKey {
     pipeline.run();
     copies.forEach(key -> key.requestFieldExpiry(pipeline));
     pipeline.run();
-    // If the target has a key that the source lacks, read it with its real type: a hash whose
-    // fields are all about to expire does not count as a difference.
+    // UNKNOWN remains if the target has a key that the source lacks. That key may be a hash whose
+    // fields have just expired at the source and are about to expire here, which is no difference.
+    // Read it with its real type to find out.
     copies.replaceAll(copy ->
         copy.type == KeyType.UNKNOWN && copy.fieldExpiry.isEnabled() ? copy.reopenAt(link) : copy);
     return copies;
@@ -362,8 +363,9 @@ public final class RespKey {
   }
 
   /**
-   * Reads all elements. A stream's consumer groups come first, because {@link RespTarget} must
-   * recreate their pending entries while the copy is still empty.
+   * Reads all elements. A stream's consumer groups come first, because {@link RespTarget} recreates
+   * their pending entries by temporarily adding entries with those ids, which XADD would reject
+   * once the copy has later ones.
    */
   public void read(Consumer<Element> elements) {
     readConsumerGroups(elements);
@@ -407,8 +409,8 @@ public final class RespKey {
   }
 
   /**
-   * Reads a list in overlapping pages, which the cursor aligns, because pushes and pops at the head
-   * shift the indexes.
+   * Reads a list. Pushes and pops at the head shift the indexes between two pages, so the pages
+   * overlap, and {@link ListCursor} resumes each after the last element of the previous one.
    */
   private void readList(Consumer<Element> elements) {
     ListCursor cursor = new ListCursor();

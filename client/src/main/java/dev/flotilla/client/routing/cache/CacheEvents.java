@@ -1,9 +1,10 @@
 package dev.flotilla.client.routing.cache;
 
 /**
- * Receives metrics events from a balancer's read cache, which is validated by a roll call (the
- * balancer's ReadIndex-style quorum check, which confirms the leader and returns the invalidated
- * keys). The methods are called on the cache's event loop and must be fast.
+ * Receives metrics events from a balancer's read cache. Before the cache serves a linearizable
+ * read, it holds a roll call: a majority of the group's voters confirms the leader, and the leader
+ * returns the keys that have changed and the records that the cache lacks. The methods are called
+ * on the cache's event loop and must be fast.
  */
 public interface CacheEvents {
   CacheEvents NONE = new CacheEvents() {};

@@ -16,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * ("journal" on the wire) of the keys that have changed, and this class tracks the position in that
  * log up to which the records are current.
  *
- * <p>The position advances with each roll call: a ReadIndex-style request that confirms the leader,
- * and returns the newly changed keys and any requested records. Responses are numbered in ascending
+ * <p>This class builds the requests, called roll calls, that ask the leader for the newly changed
+ * keys and for uncached records, and applies the responses. Responses are numbered in ascending
  * order, and each record stores the number of the response that brought it, its fill number. An
  * address is a record's location in the {@link RecordCache}, which all groups share.
  */
@@ -179,8 +179,8 @@ final class GroupCache {
 
   /**
    * Invalidates a changed record. The balancer also caches what it has written itself, as
-   * speculative records. Such a record survives the invalidations caused by that write and earlier
-   * ones.
+   * speculative records. Such a record already reflects that write and all earlier changes, so only
+   * a later change drops it.
    *
    * @param changeRevision the revision of the change, or 0 if the key was removed
    */
@@ -221,9 +221,9 @@ final class GroupCache {
         state == RecordCache.State.SPECULATIVE
             && record.isPresent()
             && cache.changeRevision(address) > record.changeRevision();
-    // An already cached record keeps its fill number, which shows since when it has been valid.
-    // Each group answers its roll call at a different instant, so an atomic read across groups may
-    // use only records that were cached before it began to wait for those answers.
+    // Do not store a valid record again, which would raise its fill number. The number shows since
+    // when the record has been current, and a read of several groups needs that to prove that all
+    // its records were current at one instant.
     if (state != RecordCache.State.FILLED && !isOvertaken) {
       cache.put(hash, key, group, fillNumber, RecordCache.State.FILLED, record);
     }

@@ -20,16 +20,20 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs the rounds of one group's roll call (the balancer's ReadIndex-style quorum check, which
- * confirms the leader and returns the invalidated keys), and serves the waiting reads from the
- * cache. Within a data centre only one round runs at a time. Rounds that involve a distant node
- * (one at another site) are pipelined, because a read would otherwise wait for the round in flight
- * and then for its own. "Journal" is the wire name of the leader's invalidation log, its list of
- * recently changed keys. A fill number identifies the response that brought a cached record. A read
- * that the cache cannot serve falls back to the ordinary path, a normal query to the leader.
+ * Serves one group's reads from the balancer's cache, by running rounds of a roll call, a
+ * ReadIndex-style quorum check. A round asks the leader for the keys that have changed and the
+ * records that the cache lacks, and asks other voters for their terms. Once a majority has
+ * confirmed the leader's term, the round's reads can be answered. A read that the cache cannot
+ * serve falls back to the ordinary path, a normal query to the leader.
  *
- * <p>A {@link Lookup} is one read, with parallel arrays for the hash, group and record of each key.
- * An address is a record's location in the cache.
+ * <p>Within a data centre only one round runs at a time. Rounds that involve a distant node (one at
+ * another site) are pipelined, because a read would otherwise wait for the round in flight and then
+ * for its own.
+ *
+ * <p>"Journal" is the wire name of the leader's invalidation log, its list of recently changed
+ * keys. A fill number identifies the response that brought a cached record, and an address is a
+ * record's location in the cache. A {@link Lookup} is one read, with parallel arrays for the hash,
+ * group and record of each key.
  */
 final class GroupRollCaller {
   private static final int TIMEOUT_MILLIS = 1_000;
@@ -259,11 +263,12 @@ final class GroupRollCaller {
       rollCalls.fallBack(lookup);
       return false;
     }
-    // A speculative record is the unconfirmed result of this balancer's own write. A read that
-    // still lacks a record after one round joins the next, and then fetches all its keys, because
-    // the hottest keys change in every round. The exception is an atomic read of several groups,
-    // which needs older records: those cached before it began to wait. Once confirmed, these were
-    // all current at that one instant.
+    // A speculative record is the unconfirmed result of this balancer's own write, and cannot serve
+    // a read. From its second round on, a read also fetches its cached keys, because each round
+    // could otherwise invalidate one of them and force yet another round. An atomic read of several
+    // groups (needsOlderRecords) gains nothing from that. The groups respond at different times, so
+    // it may use only records that were cached before it began to wait: those that no response
+    // invalidates were all current at that instant.
     return cache.state(address) == RecordCache.State.SPECULATIVE
         || (lookup.rounds > 1 && !lookup.needsOlderRecords);
   }
@@ -285,7 +290,6 @@ final class GroupRollCaller {
         current.leaderHasAnswered
             ? current.term
             : Math.max(groupCache.term(), current.leader.term());
-    // The argument true counts the pending replies as votes.
     while (current.hedged || current.missingVotes(voters, term, /* countPending= */ true) > 0) {
       int node = rollCalls.voters.next(voters, current);
       if (node == 0) {

@@ -25,9 +25,10 @@ public abstract class Lookup {
   final CachedRecord[] records;
 
   /**
-   * Whether the records must have been cached before the read began to wait for its roll calls. The
-   * groups answer those at different times, but such a record that is not invalidated was current
-   * when the wait began, which makes a read of several groups atomic.
+   * Whether the records must have been cached before the read began to wait for its roll calls, as
+   * an atomic read of several groups requires. Each group's roll call ends at a different time. But
+   * all records that were cached before the wait, and that the roll calls do not invalidate, were
+   * current at one instant: when the wait began.
    */
   boolean needsOlderRecords;
 

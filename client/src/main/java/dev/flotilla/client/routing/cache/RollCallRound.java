@@ -46,10 +46,10 @@ final class RollCallRound {
     }
 
     /**
-     * Returns whether this reply confirms the leader. The incarnation (a random id that changes
-     * when a replica loses its state) must be the one in the leader's list of voters, because a
-     * replica that lost its state may have forgotten a vote for a later leader. A replica whose
-     * incarnation the group has not recorded yet may have lost its votes too.
+     * Returns whether this reply confirms the leader. A replica that has lost its state may have
+     * forgotten a vote for a later leader, and report too low a term. Such a loss changes the
+     * replica's incarnation (a random id), so the reply counts only if its incarnation is the one
+     * in the leader's list of voters. If the list has none yet (0), a loss cannot be ruled out.
      */
     private boolean confirms(Voter voter, long leaderTerm) {
       return state == ReplyState.RECEIVED

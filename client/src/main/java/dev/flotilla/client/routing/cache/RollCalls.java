@@ -40,8 +40,8 @@ public final class RollCalls {
   public static final Duration STALE_BOUND = Duration.ofMillis(100);
 
   /**
-   * The round-trip time from which {@link #STALE_BOUND} is extended. It already allows for shorter
-   * ones.
+   * The shortest round-trip time that is added to {@link #STALE_BOUND}. The bound already allows
+   * for shorter round trips.
    */
   private static final long FAR_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
@@ -253,7 +253,8 @@ public final class RollCalls {
     if (layout != ownersLayout) {
       ownersLayout = layout;
       Arrays.fill(owners, null);
-      // Keep even a group without slots: if it were reopened, two GroupRollCallers would track
+      // Drop only the groups that no longer exist. If a group without slots were dropped and later
+      // got slots again, it would get a second GroupRollCaller, and the two would track
       // invalidations separately for the same cached records.
       groups.keySet().retainAll(layout.groups().stream().map(GroupView::id).toList());
     }
@@ -293,9 +294,9 @@ public final class RollCalls {
       activate(group);
       lookup.awaitedGroups += group.add(lookup) ? 1 : 0;
     }
-    // Groups are confirmed at different instants, so an atomic read of several may use only records
-    // that were cached before it began to wait. Once confirmed, those were all current at that one
-    // instant.
+    // Each group's round confirms its records at a different instant. But a record that was cached
+    // before now, and that a later round confirms, is current now. An atomic read of several groups
+    // therefore uses only such older records.
     lookup.needsOlderRecords = lookup.atomic && lookup.awaitedGroups > 1;
     lookup.fillNumberAtWait = fillNumber;
     lookup.rounds++;

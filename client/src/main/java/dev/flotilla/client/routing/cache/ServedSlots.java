@@ -13,7 +13,10 @@ import java.util.concurrent.TimeUnit;
  * with which the cache polls the leader's journal, its log of changed keys.
  */
 final class ServedSlots {
-  /** The sample size, large enough that a single sample cannot make a slot appear hot. */
+  /**
+   * The number of reads sampled per report. The leader attributes all reported reads to the sampled
+   * slots, so with too few samples a slot could appear hot by chance.
+   */
   private static final int SAMPLES = 16;
 
   private static final long REPORT_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);

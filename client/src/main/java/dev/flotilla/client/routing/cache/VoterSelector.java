@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Chooses the voters for a roll call (the ReadIndex-style quorum check with which a balancer
  * confirms a group's leader before serving cached reads). It prefers the nearest voter, and among
- * equally near ones the least recently slow. All groups choose alike, so that their queries share
- * messages.
+ * equally near ones the least recently slow. All groups use the same ranking of the nodes, so that
+ * their queries go to the same nodes and can share messages.
  */
 final class VoterSelector {
   private static final long RETRY_NANOS = TimeUnit.SECONDS.toNanos(1);

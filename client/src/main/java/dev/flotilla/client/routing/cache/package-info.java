@@ -19,18 +19,20 @@
  *       then.
  * </ol>
  *
- * <p>Rounds that involve a node in another data centre overlap. A read then keeps the records of
- * its leader's response until the voters have responded too. If another round has moved the
- * balancer's cursor in the meantime, a response counts only if both cursors point into the same
- * invalidation log, and fills the cache only if no other response has advanced further in that log.
+ * <p>If a round involves a node in another data centre, the next round may start before it ends. A
+ * read then keeps the records of its leader's response until the voters have responded too. If
+ * another round has moved the balancer's cursor in the meantime, a response counts only if both
+ * cursors point into the same invalidation log, and fills the cache only if no other response has
+ * advanced further in that log.
  *
- * <p>Each group is confirmed at a different instant. A read of several groups therefore uses only
- * records that were cached before it began to wait, all of which were current at that moment.
+ * <p>Each group is confirmed at a different instant. To see a single instant, a read of several
+ * groups uses only records that were cached before it began to wait. If the rounds then report them
+ * unchanged, all were current when the wait began.
  *
  * <p>Unusual cases fall back to an ordinary read at the leader: a locked key, a large value, a
  * migrating slot, a rejection or a timeout. So does a record that has expired by the leader's
- * clock. It cannot be treated as absent, because no majority has seen that time, so a new leader's
- * clock could be behind it.
+ * clock. Such a record cannot be reported as absent: no majority has seen that time, so a new
+ * leader with a slower clock could make the key reappear.
  *
  * <p>A cached record, or the result of this balancer's own commit, may also serve a write as a
  * <i>speculative read</i>, which the write's commit validates. A speculative record never serves a

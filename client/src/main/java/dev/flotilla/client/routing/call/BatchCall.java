@@ -90,7 +90,8 @@ final class BatchCall {
   private static boolean isWorthSplitting(KvAnswer.Failed failed) {
     return failed.outcome() == OutcomeCode.NOT_APPLIED
         && switch (failed.code()) {
-          // A full disk is reported as UNAVAILABLE, but deletes are still accepted.
+          // A full disk is reported as UNAVAILABLE, and still accepts the batch's deletes if they
+          // are sent individually.
           case WRONG_SHARD, SLOT_MOVING, TOO_LARGE, BAD_REQUEST, UNAVAILABLE -> true;
           default -> false;
         };
@@ -103,9 +104,9 @@ final class BatchCall {
     private int bytes;
 
     /**
-     * The lowest slot of the writes, which stores the batch's results for deduplicating retries. A
-     * later command from this client to the same slot frees those results, and batches often share
-     * their lowest slot.
+     * The lowest slot of the writes. The group stores the batch's results in this slot to
+     * deduplicate retries, and frees them when this client sends another command to the slot.
+     * Batches often have the same lowest slot, so this choice frees the results soon.
      */
     private int lowestSlot = Slots.COUNT;
 

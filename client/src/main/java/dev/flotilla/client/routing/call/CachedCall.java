@@ -40,8 +40,7 @@ final class CachedCall extends Lookup {
    * @param options the call's options, with a non-zero timeout
    */
   CachedCall(Router router, KvRequest.Read read, CallOptions options) {
-    // A lookup of one key, whose index is 0. The flag asks for all keys to be read at one instant.
-    // The cache then calls onFound() or onFallback().
+    // A lookup of one key, whose index is 0. The cache later calls onFound() or onFallback().
     super(List.of(read.key()), /* atomic= */ true);
     this.router = router;
     this.read = read;

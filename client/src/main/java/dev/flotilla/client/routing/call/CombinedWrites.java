@@ -96,8 +96,8 @@ final class CombinedWrites {
         var unused = answers.get(i).thenAccept(writes.get(i).answer::complete);
       }
     } catch (RuntimeException error) {
-      // This may be another caller's thread, so throwing would leave these callers without an
-      // answer.
+      // An exception would reach only the thread that happens to send the batch, and the writes'
+      // futures would never complete.
       KvAnswer failed =
           new KvAnswer.Failed(
               0,

@@ -112,7 +112,11 @@ public final class GroupCommit<T> {
     return scheduleIfDue();
   }
 
-  /** Stops counting the overdue writes, or each later write would wait for the timeout too. */
+  /**
+   * Stops counting the writes in flight, which are overdue. If they are stuck at an unavailable
+   * group, they would keep {@link #inFlight} high, and every later batch would be delayed until its
+   * timeout too.
+   */
   private synchronized boolean onTimeout() {
     generation++;
     inFlight = 0;

@@ -102,9 +102,10 @@ final class GroupRoute {
   }
 
   /**
-   * Returns members round-robin, for reads that any replica may serve. If the last responding
-   * replica has reached {@code minIndex}, it is tried first, because with pure round-robin every
-   * such read could hit the same lagging member.
+   * Returns members round-robin, for reads that any replica may serve once it has applied {@code
+   * minIndex}. If the last responding replica is known to have applied that index, it is tried
+   * first. With pure round-robin, a repeating pattern of reads could send every such read to the
+   * same lagging member.
    */
   int anyMember(long minIndex) {
     StaleRead last = lastStale.get();

@@ -3,8 +3,9 @@ package dev.flotilla.client.routing.call;
 /**
  * Detects when a group's watches, which poll for key changes, have seen no new log entry for so
  * long that the client should search for a newer leader. A leader that is partitioned from its
- * group still serves their polls. A single poll that waits long enough triggers that search itself.
- * Polls with a short timeout never do, so this class measures the idle time across polls.
+ * group still answers polls, but has no changes to report, so the watches would miss the new
+ * leader's writes. The client already searches when a single poll has waited that long. Polls with
+ * a shorter timeout end before then, so this class measures the idle time across polls.
  * Thread-safe.
  */
 final class IdlePollDetector {

@@ -200,8 +200,8 @@ final class RouteCall<A extends GroupAnswer> {
       expire();
       return;
     }
-    // Only a retry to the same or an older term costs budget. The number of newer leaders is
-    // limited by the number of elections.
+    // A retry to the leader of a newer term costs no budget. It happens at most once per election,
+    // so it cannot cause a retry storm.
     boolean repeat;
     synchronized (this) {
       repeat = lastTerm >= 0 && leader.term() <= lastTerm;
@@ -289,9 +289,9 @@ final class RouteCall<A extends GroupAnswer> {
   }
 
   /**
-   * Returns whether a command that got SESSION_EXPIRED certainly had no effect. This attempt had
-   * none, and the group has forgotten earlier ones. If the router assigned the sequence number, it
-   * knows all earlier attempts, so it suffices that none is unknown.
+   * Returns whether a command that got SESSION_EXPIRED (too old to deduplicate, so not executed)
+   * certainly had no effect. No earlier attempt may be unknown, and the router must have assigned
+   * the sequence number: an application may have used its own in an earlier call.
    */
   private synchronized boolean certainlyExpiredUnapplied(A answer) {
     return session != null
@@ -429,7 +429,7 @@ final class RouteCall<A extends GroupAnswer> {
     armTimer(
         RetryState.leaderCheckDelay(request.op(), suspicious, group.wanRtt.nanos(router.now())));
     if (asked != null && hasMoved()) {
-      // The group may be gone, and then no leader of a newer term would ever end this attempt.
+      // Retry at the new group now. The old one may have been removed, and never answer.
       retry(suspected, true, RetryReason.WRONG_SHARD, "");
     } else if (asked != null && beganNear && suspected == 1) {
       group.nearReplicas.exclude(asked.node(), router.now());
@@ -456,7 +456,7 @@ final class RouteCall<A extends GroupAnswer> {
     retry(suspected, true, RetryReason.NODE_LOST, "the leader was deposed");
   }
 
-  /** Looks for a newer leader if watches see no new entry for long: theirs may be partitioned. */
+  /** Looks for a newer leader if watch polls stay empty, as they do at a partitioned one. */
   private void pollEnded(long index) {
     if (request.op() == Op.MVCC_WATCH
         && group.idlePolls.onPollEnded(index, router.now())
@@ -477,8 +477,8 @@ final class RouteCall<A extends GroupAnswer> {
     } else {
       group.breaker.succeeded(took);
     }
-    // The request has ended, so no further attempt can change maybeApplied. markInDoubt returns the
-    // response to report while an earlier attempt may still take effect.
+    // The request has ended, so maybeApplied can be read without the monitor. markInDoubt lets the
+    // response say that an earlier attempt may still take effect.
     deliver(maybeApplied ? request.markInDoubt(result) : result, took);
   }
 

@@ -157,8 +157,8 @@ final class RouteTable implements LiveLayout {
         route.members.reconfigure(group.members());
       }
     }
-    // At the same epoch, this layout's groups may be older than those that the metadata group has
-    // supplied through learn().
+    // Unlike learn(), ignore a layout of the same epoch. The epoch versions only the slot table, so
+    // such a layout could replace the known list of groups with an older one.
     if (found.slots().epoch() > state.layout.slots().epoch()) {
       learn(found);
     }

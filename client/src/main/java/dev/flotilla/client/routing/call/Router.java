@@ -447,8 +447,8 @@ public final class Router implements KvService, MvccService, LiveLayout {
   }
 
   /**
-   * Returns the number of requests in flight, excluding those to the metadata group, which is
-   * long-polled for configuration changes.
+   * Returns the number of requests in flight, excluding those to the metadata group, where a long
+   * poll for configuration changes is open even when the router is idle.
    */
   public int inFlight() {
     return table.routes().stream()

@@ -14,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  * The known members of one group: first those of the configuration, then the newest membership
  * reported by any replica. Memberships are ordered by log position, term first. So a membership
  * that a deposed leader proposed but never committed, even at a high index, is replaced by those of
- * its successors. During a change replicas report old and new voters, so a majority of the group is
- * always known.
+ * its successors. During a change, replicas report both the old and the new voters, so the known
+ * members always include a majority of the group.
  *
  * <p>A configured address takes precedence over a reported one, which may be outdated or reachable
  * only by other members.

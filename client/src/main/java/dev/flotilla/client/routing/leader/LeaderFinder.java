@@ -42,9 +42,10 @@ public final class LeaderFinder {
   private static final int REPLY_TIMEOUT_MILLIS = 1_000;
 
   /**
-   * The number of failed rounds after which the group counts as unreachable. A group at another
-   * site gets more rounds rather than longer ones, which would delay finding the successor of an
-   * unresponsive leader.
+   * The number of failed rounds after which the group counts as unreachable. A group in another
+   * data center gets extra rounds, to allow for the round trip. Its rounds are not made longer,
+   * because a round with an unresponsive member lasts until its timeout, and a newly elected leader
+   * is found only by the next round.
    */
   private static final int UNREACHABLE_ROUNDS = 4;
 
@@ -159,8 +160,8 @@ public final class LeaderFinder {
     private void onReply(GroupView.Member member, Reply reply) {
       if (reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
         if (reply.getTerm() < termAtStart) {
-          // No quorum confirms an old leader after a newer one was elected, so the cluster must
-          // have been recreated or restored.
+          // A quorum has just confirmed a leader of a lower term than was known before the round.
+          // Raft rules that out, unless the cluster was recreated or restored.
           failureCause =
               ("its term went back from %d to %d, so the cluster was created anew or restored from"
                       + " a copy; connect again, or restart the balancer")

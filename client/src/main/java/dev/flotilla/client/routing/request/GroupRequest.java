@@ -82,7 +82,9 @@ public interface GroupRequest<A extends GroupAnswer> {
 
   /**
    * Returns the bytes for the next attempt, after an attempt found its key locked by a transaction.
-   * A read adds that lock's identity, so that it can ignore later locks and does not starve.
+   * A read adds that lock's identity, so that the group does not also make it wait for locks taken
+   * later. Their transactions had not committed when the read began, and waiting for each in turn
+   * could starve the read.
    *
    * @param sent the bytes of the last attempt
    */

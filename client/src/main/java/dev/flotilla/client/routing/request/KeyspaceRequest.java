@@ -83,8 +83,8 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
         }
         Command.Builder command = execute.command().toBuilder();
         // The level enables behavior that release 0.1 lacks, such as recording which user created a
-        // lease. Each command carries it, so that older log entries replay with their original
-        // results.
+        // lease. Replicas take the level from the command rather than from the cluster, so that an
+        // entry logged before an upgrade has the same result when it is replayed afterwards.
         if (level >= Levels.V0_2) {
           command.setLevel(level);
         }
@@ -105,9 +105,9 @@ public record KeyspaceRequest(MvccRequest request, int level) implements GroupRe
 
   /**
    * Derives a positive etcd lease id from the command's identity (its client id and sequence number
-   * for deduplication). Client ids are random, so no cluster has used the id, not even one whose
-   * data was copied into this cluster. Every attempt of the command gets the same id, which does
-   * not reveal the client id.
+   * for deduplication). Every retry of the command therefore gets the same lease id. Client ids are
+   * random, so the lease id collides with no existing one, even if leases were imported from
+   * another cluster. Hashing keeps the client id secret.
    */
   private static long leaseId(CallerIdentity identity) {
     ByteBuffer command =

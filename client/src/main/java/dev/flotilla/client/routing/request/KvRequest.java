@@ -457,7 +457,6 @@ public sealed interface KvRequest {
 
     @Override
     public List<KeyRangeAccess> keyAccesses() {
-      // A scan needs the read permission, but not the write permission.
       return List.of(new KeyRangeAccess(range, /* reads= */ true, /* writes= */ false));
     }
 

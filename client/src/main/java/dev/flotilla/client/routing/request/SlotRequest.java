@@ -128,9 +128,10 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   }
 
   /**
-   * Adds to a read the first lock that blocked it in a slot ({@code metLock}). The read then
-   * ignores later locks, and so cannot starve. That is safe because their transactions had not
-   * committed when the read began.
+   * Encodes the retry of a read that a transaction's lock has blocked. The retry names the first
+   * such lock in the slot ({@code metLock}), and the group ignores all newer locks there, so that a
+   * series of transactions cannot starve the read. The read need not see their writes, because they
+   * took their locks, and so commit, after it began.
    */
   @Override
   public ByteString encodeAfterLock(ByteString sent, Reply reply) {

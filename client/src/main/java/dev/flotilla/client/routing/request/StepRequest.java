@@ -19,8 +19,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * A single request of a two-phase commit or snapshot read, such as a Prepare. The response is a
  * {@link StepAnswer} or {@link KvAnswer.Failed}. A step that meets a lock or a slot migration is
- * not retried automatically, because only the coordinator knows whether it may keep other locks
- * meanwhile, and whether the step's slots still belong to one group.
+ * not retried automatically, but left to the transaction's coordinator. Waiting for a lock while
+ * the transaction holds others could deadlock, and after a migration, the step may have to be split
+ * between groups.
  *
  * @param slot the slot by which the step is routed, which is any of its slots
  * @param largeAnswer whether the response may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}

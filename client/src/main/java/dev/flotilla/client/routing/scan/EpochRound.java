@@ -143,7 +143,8 @@ public final class EpochRound<A> {
   }
 
   private void resend(int group) {
-    // The table that the last answer belongs to may have arrived during the pause.
+    // The group's last response may have been ahead of the local slot table. If the table has
+    // caught up during the pause, that response is now valid and may complete the round.
     evaluate();
     if (!result.isDone()) {
       send(group);

@@ -293,7 +293,7 @@ public final class MergingScan implements PagedScan {
      */
     private ByteString shortenCursor(ByteString next) {
       if (keys.isEmpty() || !scan.infix().isEmpty()) {
-        return next; // a shorter cursor would lead back to the skipped keys
+        return next; // with a shorter cursor, the next page would rescan filtered or expired keys
       }
       ByteString last = keys.getLast().name();
       int commonLength = 0;

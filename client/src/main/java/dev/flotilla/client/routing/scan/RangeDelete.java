@@ -160,9 +160,9 @@ public final class RangeDelete {
           KeyInterval remaining = next == null ? null : range.startingAt(next);
           CompletableFuture<KvAnswer> prefetched =
               prefetches && remaining != null ? list(remaining, limit, options) : null;
-          // Batching combines several deletes into one Raft command. It is fast enough to need the
-          // throttle, so it is used only once the cluster is upgraded to release 0.6, from which
-          // all groups report their watchers.
+          // Batching combines several deletes into one Raft command, and is fast enough to overrun
+          // watchers unless throttle() slows it down. That method needs the groups to report their
+          // watchers, which all do only once the cluster is upgraded to release 0.6.
           boolean batches =
               service.combinesWrites(options) && service.layout().level() >= Levels.V0_6;
           return (batches

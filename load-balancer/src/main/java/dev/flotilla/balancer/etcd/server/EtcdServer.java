@@ -31,10 +31,10 @@ public final class EtcdServer implements AutoCloseable {
   static final int MAX_MESSAGE_BYTES = 2 << 20;
 
   /**
-   * The maximum number of concurrent streams per connection. The value exceeds admission control's
-   * per-caller limit, because clients multiplex all watches, renewals and lock calls on one
-   * connection. A client that reaches this limit gets no error: its next call, possibly an unlock,
-   * blocks forever.
+   * The maximum number of concurrent streams per connection. Clients multiplex all watches,
+   * renewals and lock calls on one connection. A client that reaches this limit gets no error: its
+   * next call, possibly an unlock, blocks forever. The value is therefore so high that admission
+   * control's per-client limit, which does return an error, is reached first.
    */
   private static final int MAX_CONNECTION_CALLS = 20_000;
 

@@ -240,8 +240,9 @@ final class BaseLibrary {
   private static Object load(LuaArguments arguments) {
     LuaFunction reader = arguments.function(1);
     LuaMachine machine = arguments.machine();
-    // The budget periodically recounts memory by traversing the reachable Lua values. That
-    // measurement would miss this buffer.
+    // The budget periodically recounts the script's memory by traversing the reachable Lua values.
+    // No Lua value references the buffer below, so after a recount its bytes would no longer count
+    // against the limit.
     return machine.withMemoryMeasurementPaused(() -> {
       LuaBuffer source = new LuaBuffer(machine.budget());
       while (true) {

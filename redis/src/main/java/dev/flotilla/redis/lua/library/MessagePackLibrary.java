@@ -75,7 +75,7 @@ final class MessagePackLibrary {
     return values.toArray();
   }
 
-  /** Encodes Lua values. The last argument of {@code addInteger} selects big-endian byte order. */
+  /** Encodes Lua values. */
   private record Packer(LuaBudget budget, LuaBuffer out) {
     void write(Object value, int depth) {
       budget.chargeSteps(2);

@@ -256,8 +256,9 @@ public final class ScriptRun extends LuaMachine {
   private void limitStepsIfDiscarded() {
     if (host.isDiscarded()) {
       // A script that exceeded the default memory limits is rerun as "large", with higher limits
-      // and its keys locked. It must discover hundreds of thousands of keys in a few runs, so its
-      // cap is a script's full initial step limit.
+      // and its keys locked. Such a script may access hundreds of thousands of keys. With the low
+      // cap, each run would discover only a few of them, so it gets a script's full initial step
+      // limit.
       budget()
           .capRemainingSteps(host.limits().isLarge() ? LuaBudget.BASE_STEPS : DISCARDED_RUN_STEPS);
     }
@@ -283,9 +284,9 @@ public final class ScriptRun extends LuaMachine {
     for (int i = 0; i < items.size(); i++) {
       ByteString item = items.get(i);
       bytes += item.size();
-      // An argument that is not copied here is copied on every access. Each such copy counts
-      // against the script's memory until the budget next checks which values are still reachable,
-      // so a huge argument is copied once, up front.
+      // An argument that is not copied here is copied on every access, and unused copies count
+      // against the script's memory for a while. A few accesses to a huge argument could thus
+      // exceed the memory limit, so it is copied once, up front.
       boolean copies = bytes <= COPIED_ARGUMENT_BYTES || item.size() > COPIED_ARGUMENT_BYTES;
       list.set(i + 1, copies ? ReplyConversion.text(item, budget) : item);
     }

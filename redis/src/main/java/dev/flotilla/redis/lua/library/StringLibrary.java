@@ -135,7 +135,6 @@ final class StringLibrary {
     if (!matcher.find(start)) {
       return NIL;
     }
-    // If the pattern has no captures, captures(true) returns the whole match instead.
     return returnsPositions
         ? LuaValues.prepend(
             matcher.start() + 1.0,
@@ -193,8 +192,9 @@ final class StringLibrary {
   }
 
   /**
-   * Implements {@code string.gsub}. The VM periodically recounts a script's memory from its
-   * reachable Lua values. The caller must pause this, because it would miss the result buffer.
+   * Implements {@code string.gsub}. The VM periodically measures a script's memory by summing its
+   * reachable Lua values. That measurement must be paused during this call, because the result
+   * buffer is not a Lua value yet, and would no longer count against the budget.
    */
   private static Object gsub(LuaArguments arguments) {
     String text = arguments.text(1);

@@ -68,7 +68,8 @@ public final class LuaBudget {
   private void grantSteps() {
     long extraSteps =
         Math.min(MAX_STEPS, STEPS_PER_DATA_BYTE * dataBytes.getAsLong()) - grantedSteps;
-    // Sizing the data takes linear time, so tiny grants would make the run quadratic.
+    // Fail unless the grant leaves many steps. Each grant measures all of the script's data, so a
+    // script that kept earning a few more steps would take quadratic time.
     if (stepsLeft + extraSteps < BASE_STEPS / 10) {
       throw new ScriptLimitException(Resource.STEPS, grantedSteps + " steps");
     }

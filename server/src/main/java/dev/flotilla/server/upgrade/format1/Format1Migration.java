@@ -129,7 +129,8 @@ public final class Format1Migration {
           bootstrapGroup(group, wal, owner);
         }
         wal.sync();
-        // Append a record that proves to recovery that the sync completed.
+        // Append a record that proves that the sync completed, so that later damage to the synced
+        // records is not mistaken for a torn tail.
         wal.seal();
       }
     }
@@ -206,7 +207,7 @@ public final class Format1Migration {
     }
     Set<Integer> initialVoters = initialVoters(group, wal);
     if (initialVoters.contains(self.id())) {
-      // An incarnation is never 0. False means that the replica is not rejoining after data loss.
+      // An incarnation is never 0.
       ReplicaRecord record =
           new ReplicaRecord(random.nextLong() | 1, /* rejoining= */ false, HardState.INITIAL);
       ReplicaFile.create(disk, staged(directory), owner, group.id(), record).close();
@@ -215,9 +216,10 @@ public final class Format1Migration {
   }
 
   /**
-   * Returns the initial voters of a new group. By default the cluster file places the group on the
-   * first group's original nodes. Those nodes may have been replaced long ago, and the first
-   * election needs every voter, so the first group's current voters are used in that case.
+   * Returns the initial voters of a new group. By default the cluster file lists the same nodes for
+   * the new group as for the first sharded ({@code KV}) group. Some of those nodes may have been
+   * replaced since, and the new group could then never elect a leader, because its first election
+   * needs every voter. So if the two lists are equal, the sharded group's current voters are used.
    */
   private Set<Integer> initialVoters(ClusterConfig.Group group, WriteAheadLog wal) {
     Set<Integer> configured = new TreeSet<>(group.nodes());
@@ -250,8 +252,8 @@ public final class Format1Migration {
     if (disk.exists(staged(path))) {
       disk.deleteRecursively(path);
       disk.rename(staged(path), path);
-      // Sync the source directory first. If the staged name reappeared after a crash, the retry
-      // would delete the new files.
+      // Sync the source directory first. Otherwise a crash could leave the new files under both
+      // names, and the retry would delete them as if they were the old files.
       disk.syncDirectory(DiskFiles.parent(staged(path)));
       disk.syncDirectory(DiskFiles.parent(path));
     }

@@ -4,11 +4,7 @@
  * separate readers for it.
  *
  * <table>
- * <caption>How format 1 differs</caption>
- * <tr><td>WAL<td>has three encodings of a membership, and does not distinguish a state machine's internal commands from client commands
- * <tr><td>state<td>has no per-key change count, no ordered key index, and no request fingerprints in client sessions
- * <tr><td>snapshots<td>hold the old state. A snapshot that was received but not yet installed is used; all are then deleted, since a leader creates a new one on demand
- * <tr><td>groups<td>include no {@code mvcc} (etcd-style) groups, so the migration bootstraps those that the cluster file lists
+ *  <caption>How format 1 differs</caption> <tr><td>WAL<td>has three encodings of a membership, and does not distinguish a state machine's internal commands from client commands <tr><td>state<td>has no per-key change count, no ordered key index, and no request fingerprints in client sessions <tr><td>snapshots<td>hold the old state. A snapshot that was received but not yet installed is used; all are then deleted, since a leader creates a new one on demand <tr><td>groups<td>include no {@code mvcc} (etcd-style) groups, so the migration bootstraps those that the cluster file lists
  * </table>
  *
  * <h2>Crash safety</h2>
@@ -21,9 +17,9 @@
  * <h2>Determinism</h2>
  *
  * <p>Replicas may have stopped at different log positions, so one replica may apply a command under
- * format 1 and another after the migration. Both must end up with the same records. The commands of
- * old entries are therefore wrapped in {@code Format1Commands}, which, like format 1, store no
- * fingerprint.
+ * format 1 and another after the migration. Both must end up with the same records, but only the
+ * second would store the command's fingerprint (hash) in the client's session. The commands of old
+ * entries are therefore wrapped in {@code Format1Commands}, which are applied without storing one.
  */
 @NullMarked
 package dev.flotilla.server.upgrade.format1;
