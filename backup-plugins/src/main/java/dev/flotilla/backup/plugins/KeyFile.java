@@ -104,9 +104,10 @@ final class KeyFile {
   }
 
   static int rotate(Path keyFile) throws IOException {
+    KeysetHandle old;
     KeysetHandle keys;
     try {
-      KeysetHandle old = parse(keyFile);
+      old = parse(keyFile);
       var _ = encryption(old);
       keys = withNewPair(KeysetHandle.newBuilder(old));
     } catch (GeneralSecurityException e) {
@@ -124,6 +125,7 @@ final class KeyFile {
       throw new IOException("cannot make a key: " + e.getMessage(), e);
     }
     try {
+      requireUnchanged(file, old);
       // Preserve the ownership, because root may rotate a key file that belongs to a service
       // account.
       PosixFileAttributes original = Files.readAttributes(file, PosixFileAttributes.class);
@@ -140,6 +142,17 @@ final class KeyFile {
     }
     syncParentDirectory(file);
     return keys.size() / 2;
+  }
+
+  /** Fails if another rotation has finished between reading the keys and taking the lock. */
+  private static void requireUnchanged(Path file, KeysetHandle keys) throws IOException {
+    try {
+      if (!parse(file).equalsKeyset(keys)) {
+        throw new IOException("another rotation has just changed " + file);
+      }
+    } catch (GeneralSecurityException e) {
+      throw invalidKeyFile(file);
+    }
   }
 
   private static KeysetHandle withNewPair(KeysetHandle.Builder keys)

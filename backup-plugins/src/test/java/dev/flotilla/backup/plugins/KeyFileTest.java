@@ -15,7 +15,12 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.security.GeneralSecurityException;
+import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.Callable;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -123,6 +128,21 @@ final class KeyFileTest {
         assertThat(store(file).get("a")).isEqualTo(SECRET);
         assertThat(KeyFile.rotate(file)).isEqualTo(2);
       }
+    }
+  }
+
+  @Test
+  void concurrentRotationsLoseNoKey() throws Exception {
+    Path file = newKey("k");
+    List<Callable<Integer>> rotations = Collections.nCopies(300, () -> KeyFile.rotate(file));
+    try (ExecutorService threads = Executors.newFixedThreadPool(16)) {
+      long succeeded =
+          threads.invokeAll(rotations).stream()
+              .filter(rotation -> rotation.state() == Future.State.SUCCESS)
+              .count();
+
+      assertThat(succeeded).isPositive();
+      assertThat(KeyFile.rotate(file)).as("the pairs of keys").isEqualTo(succeeded + 2);
     }
   }
 
