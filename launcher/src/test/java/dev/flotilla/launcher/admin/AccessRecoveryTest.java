@@ -31,7 +31,8 @@ final class AccessRecoveryTest {
     try (InJvmCluster cluster = ClusterBuilder.in(data).upInThisJvm(1, 1)) {
       ClusterConfig config = cluster.config();
       String url = "http://" + config.balancer().advertise();
-      token("access", "add-user", "ann", "-c", url);
+      // The first request waits for the web framework to start, which is slow on a busy machine.
+      token("access", "add-user", "ann", "-c", url, "--timeout", "2m");
       String lost = token("access", "enable", "-c", url);
       assertThat(new CommandRun().run("access", "enable", "-c", url)).isNotZero();
 
