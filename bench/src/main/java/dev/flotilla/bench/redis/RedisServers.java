@@ -159,7 +159,7 @@ public final class RedisServers {
       throws IOException, InterruptedException {
     String line;
     try {
-      line = Loopback.firstOutputLine("", program, "--version");
+      line = Loopback.firstOutputLine(/* debianPackage= */ "", program, "--version");
     } catch (IOException e) {
       throw new IOException(
           "%s is left out: put it on the PATH, or name it in the variable %s"

@@ -31,7 +31,7 @@ final class FullDiskPolicy {
    * Allows the running script to add data even in its first write, as the {@code allow-oom} flag
    * requests.
    */
-  void allowScriptGrowth() {
+  void allowRunningScriptToAddData() {
     shrinks = true;
     scriptMayGrow = true;
   }

@@ -136,7 +136,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       throw NeedsMoreTime.INSTANCE;
     }
     // A large job gives up its locks if it computes for too long.
-    if (workspace.largeJobMemory != null && nanos > LargeAttempt.MAX_IDLE_NANOS) {
+    if (workspace.largeJobMemory != null && nanos > LargeAttempt.MAX_NANOS_WITHOUT_PROGRESS) {
       throw BatchWorkspace.timeLimitExceeded();
     }
     return nanos;
@@ -152,6 +152,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       // use() returns the batch's state for the key, and counts the key against a commit's limit.
       BatchKey key = workspace.use(entry.getKey());
       workspace.requireLoaded(key);
+      // A key that the batch has overwritten need not have been read from its group.
       if (key.version != null || (key.isRead() && key.changeRevision != entry.getValue())) {
         return true;
       }
@@ -371,7 +372,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
   @Override
   public void allowOnFullDisk() {
-    workspace.diskPolicy.allowScriptGrowth();
+    workspace.diskPolicy.allowRunningScriptToAddData();
   }
 
   @Override
@@ -565,6 +566,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     return workspace.context.environment.release().get();
   }
 
+  /** Counts the arguments, the keys' data and the writes once each, however often they are used. */
   @Override
   public long dataBytes() {
     return job.bytes + workspace.dataBytes();

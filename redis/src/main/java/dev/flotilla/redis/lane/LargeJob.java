@@ -180,7 +180,7 @@ final class LargeJob {
      * is needed.
      */
     private CompletableFuture<Boolean> round(LockingReader reader) {
-      if (context.nanoTime() - attemptStartNanos > LargeAttempt.MAX_IDLE_NANOS) {
+      if (context.nanoTime() - attemptStartNanos > LargeAttempt.MAX_NANOS_WITHOUT_PROGRESS) {
         throw BatchWorkspace.timeLimitExceeded();
       }
       enterPhase(LatencyPhase.READING);

@@ -56,7 +56,7 @@ public final class LargeAttempt {
   public static final long MAX_LOCK_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /** The maximum time that an attempt may compute without progress before it gives up its locks. */
-  public static final long MAX_IDLE_NANOS = TimeUnit.MINUTES.toNanos(5);
+  public static final long MAX_NANOS_WITHOUT_PROGRESS = TimeUnit.MINUTES.toNanos(5);
 
   /**
    * A write whose operation is built only when it is sent, because a transaction may have a million
@@ -150,7 +150,7 @@ public final class LargeAttempt {
         RENEWAL_INTERVAL_NANOS,
         environment.loop(),
         () -> {
-          if (environment.nanoTime() - progressNanos > MAX_IDLE_NANOS) {
+          if (environment.nanoTime() - progressNanos > MAX_NANOS_WITHOUT_PROGRESS) {
             lockFailure =
                 new AttemptFailure(
                     AttemptFailure.Kind.REFUSED,

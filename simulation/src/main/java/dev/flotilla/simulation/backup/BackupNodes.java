@@ -63,7 +63,7 @@ final class BackupNodes {
 
     this.controlPlane = controlPlane;
     this.sequentialWriter = sequentialWriter;
-    this.random = world.randomStream(22_001, 0);
+    this.random = world.randomStream(22_001, /* sequence= */ 0);
     this.maxSkewNanos = 4_000_000L * (2 + random.nextInt(3));
     world.onStart(host -> host.withoutDiskFaults(() -> onNodeStarted(host)));
   }

@@ -66,7 +66,8 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
         };
     // The cache's clock, timer and random generator. 26,200 is an arbitrary id that keeps the
     // generator independent of others.
-    RouterEnvironment loop = new RouterEnvironment(() -> 0, timer, world.randomStream(26_200, 0));
+    RouterEnvironment loop =
+        new RouterEnvironment(() -> 0, timer, world.randomStream(26_200, /* sequence= */ 0));
     cache = new RollCalls(this, _ -> LEADER, this, loop, 1 << 20, events);
   }
 

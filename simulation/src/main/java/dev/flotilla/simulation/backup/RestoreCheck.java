@@ -121,7 +121,7 @@ final class RestoreCheck {
     this.writes = writes;
     this.cache = world.hasReadCaches() ? new CacheRestoreCheck(world) : null;
     // An arbitrary id keeps this random stream independent of all others.
-    this.random = world.randomStream(22_003, 0);
+    this.random = world.randomStream(22_003, /* sequence= */ 0);
     // The restore uses the simulation's true time. Injected faults may have set the nodes' clocks
     // ahead of it.
     this.nowMicros = HostClock.wallMillisAt(world.timeline().nowNanos()) * 1_000;

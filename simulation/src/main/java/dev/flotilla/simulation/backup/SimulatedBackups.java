@@ -106,7 +106,7 @@ public final class SimulatedBackups {
     this.target = new CheckedTarget(world, this::checkRetention);
     this.recovery = new RecoveryCheck(world, sequentialWriter);
     // The arbitrary id keeps this generator independent of the simulation's others.
-    this.random = world.randomStream(22_004, 0);
+    this.random = world.randomStream(22_004, /* sequence= */ 0);
     // Arguments: backup interval, retention, cut interval, pruning interval, spool size, and
     // whether a backup verifies the objects that it shares with earlier ones.
     this.settings =

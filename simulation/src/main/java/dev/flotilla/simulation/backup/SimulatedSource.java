@@ -110,7 +110,7 @@ final class SimulatedSource implements ClusterSource {
     this.metaChecker = metaChecker;
     this.nodes = nodes;
     // The arbitrary id keeps these random numbers independent of the simulation's others.
-    this.random = world.randomStream(22_002, 0);
+    this.random = world.randomStream(22_002, /* sequence= */ 0);
   }
 
   /** Returns all cuts taken so far, oldest first. */

@@ -84,7 +84,7 @@ public final class SimulatedControlPlane {
             settings,
             IntStream.rangeClosed(1, topology.initialNodes()).mapToObj(this::node).toList());
     // The arbitrary id selects an independent random generator.
-    this.moveSettings = moveSettings(world.randomStream(21_001, 0));
+    this.moveSettings = moveSettings(world.randomStream(21_001, /* sequence= */ 0));
     this.stepInterceptor = new StepInterceptor(world, metaChecker);
     this.operator = new Operator(world, metaChecker, this::nodeCalls);
     world.onStart(this::onNodeStarted);

@@ -74,7 +74,7 @@ public final class StepInterceptor {
     this.world = world;
     this.metaChecker = metaChecker;
     // The numbers are an arbitrary id that selects an independent random stream.
-    this.random = world.randomStream(21_000, 0);
+    this.random = world.randomStream(21_000, /* sequence= */ 0);
   }
 
   /**

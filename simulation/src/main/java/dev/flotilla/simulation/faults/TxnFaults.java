@@ -71,7 +71,7 @@ public final class TxnFaults implements RequestFilter {
     this.world = world;
     this.staleSteps = new StaleSteps(world, this::deliverLate);
     // The numbers are an arbitrary id that selects an independent random stream.
-    this.random = world.randomStream(24_000, 0);
+    this.random = world.randomStream(24_000, /* sequence= */ 0);
   }
 
   void inject(Fault fault, Nemesis nemesis) {

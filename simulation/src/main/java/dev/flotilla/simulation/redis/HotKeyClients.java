@@ -14,7 +14,7 @@ import java.util.stream.IntStream;
  * locking) neither starve nor deadlock in a simulation without faults. Small commands continuously
  * write a few keys, while each balancer runs large jobs on the same keys. Every large job must
  * succeed within a time limit, and so must writes to an unrelated key. A coverage mark records that
- * the run has reached this situation.
+ * a large job has succeeded.
  */
 final class HotKeyClients {
   private static final int WRITERS = 4;
@@ -80,7 +80,7 @@ final class HotKeyClients {
    * aborted the job, a client whose timeout is shorter than the job would abort every retry too.
    */
   private void disconnectDuringJob(SimulatedRedisPort port, String prefix) {
-    // The client of a long-lived connection keeps its sending side open after its commands.
+    // Other simulated clients half-close their connections after sending; this one does not.
     SimulatedRedisPort.Connection connection = port.connectLongLived(/* readsStale= */ false);
     inFlight++;
     connection.sendForLastReply(List.of(LargeJobClients.setAll(prefix)), _ -> {});

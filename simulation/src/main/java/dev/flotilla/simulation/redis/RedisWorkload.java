@@ -76,17 +76,23 @@ public final class RedisWorkload {
     this.counters =
         new CounterSessions(
             world,
-            world.randomStream(26_101, 0),
+            world.randomStream(26_101, /* sequence= */ 0),
             stale -> ports.get(random.nextInt(ports.size())).connectLongLived(stale));
-    this.listeners = new ListeningSessions(world, world.randomStream(26_102, 0), ports);
-    this.stalledPipelines = new StalledPipelines(world, world.randomStream(26_103, 0));
-    this.databaseSizeClient = new DatabaseSizeClient(world, world.randomStream(26_104, 0), ports);
+    this.listeners =
+        new ListeningSessions(world, world.randomStream(26_102, /* sequence= */ 0), ports);
+    this.stalledPipelines =
+        new StalledPipelines(world, world.randomStream(26_103, /* sequence= */ 0));
+    this.databaseSizeClient =
+        new DatabaseSizeClient(world, world.randomStream(26_104, /* sequence= */ 0), ports);
     this.largeJobs =
         new LargeJobClients(
-            world, world.randomStream(26_105, 0), () -> ports.get(random.nextInt(ports.size())));
-    this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, 0), ports);
-    this.fieldExpiryClients = new FieldExpiryClients(world, world.randomStream(26_107, 0), ports);
-    this.bursts = new BurstClients(world, world.randomStream(26_108, 0), ports);
+            world,
+            world.randomStream(26_105, /* sequence= */ 0),
+            () -> ports.get(random.nextInt(ports.size())));
+    this.hotKeys = new HotKeyClients(world, world.randomStream(26_106, /* sequence= */ 0), ports);
+    this.fieldExpiryClients =
+        new FieldExpiryClients(world, world.randomStream(26_107, /* sequence= */ 0), ports);
+    this.bursts = new BurstClients(world, world.randomStream(26_108, /* sequence= */ 0), ports);
   }
 
   /**

@@ -30,7 +30,7 @@ final class BatchingSender {
     this.world = world;
     this.history = history;
     // The arbitrary id selects an independent random generator.
-    random = world.randomStream(23_000, 0);
+    random = world.randomStream(23_000, /* sequence= */ 0);
   }
 
   CompletableFuture<KvAnswer> send(Router router, KvRequest request, CallOptions options) {

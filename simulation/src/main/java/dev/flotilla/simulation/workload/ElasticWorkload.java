@@ -85,7 +85,7 @@ public final class ElasticWorkload extends Workload {
             plan.resized(hasKeyspace && usesKeyspace ? 1 : 0, plan.operations()),
             hasKeyspace ? List.of(Topology.KEYSPACE) : List.of());
     // Here and below, an arbitrary id selects an independent random generator.
-    SplittableRandom random = world.randomStream(9_900, 0);
+    SplittableRandom random = world.randomStream(9_900, /* sequence= */ 0);
     clients.addAll(kvWorkload.clients());
     clients.addAll(mvccWorkload.clients());
     clients.add(new ListClient(world, plan, kvWorkload, random.split()));
@@ -133,7 +133,7 @@ public final class ElasticWorkload extends Workload {
    * @param withKeyCounts whether to test DBSIZE too
    */
   public RedisWorkload addRedis(WorkloadPlan plan, boolean withListeners, boolean withKeyCounts) {
-    SplittableRandom random = world.randomStream(25_001, 0);
+    SplittableRandom random = world.randomStream(25_001, /* sequence= */ 0);
     RedisWorkload workload = new RedisWorkload(world, random.split());
     for (int i = 0; i < plan.clients() + EXTRA_REDIS_CLIENTS; i++) {
       addRepeatingClient(workload::begin, plan, random.split());
@@ -164,7 +164,9 @@ public final class ElasticWorkload extends Workload {
     RedisWorkload workload = Objects.requireNonNull(redis);
     workload.useLargeJobs(kvWorkload.txnChecker, onlyHotKeys);
     addRepeatingClient(
-        workload::runLargeJobRound, PERIODIC_CLIENT_PLAN, world.randomStream(25_002, 0));
+        workload::runLargeJobRound,
+        PERIODIC_CLIENT_PLAN,
+        world.randomStream(25_002, /* sequence= */ 0));
   }
 
   /** Adds clients that test the expiry of hash fields. Must be called after {@link #addRedis}. */
@@ -172,7 +174,7 @@ public final class ElasticWorkload extends Workload {
     addRepeatingClient(
         Objects.requireNonNull(redis)::runFieldExpiryOperation,
         KvWorkload.FAST_CLIENT_PLAN,
-        world.randomStream(25_003, 0));
+        world.randomStream(25_003, /* sequence= */ 0));
   }
 
   /**
@@ -182,7 +184,8 @@ public final class ElasticWorkload extends Workload {
   public void addRedisBursts() {
     RedisWorkload workload = Objects.requireNonNull(redis);
     workload.sendOnlyBursts();
-    addRepeatingClient(workload::sendBurst, PERIODIC_CLIENT_PLAN, world.randomStream(25_004, 0));
+    addRepeatingClient(
+        workload::sendBurst, PERIODIC_CLIENT_PLAN, world.randomStream(25_004, /* sequence= */ 0));
   }
 
   private void addRepeatingClient(Runnable operation, WorkloadPlan plan, SplittableRandom random) {

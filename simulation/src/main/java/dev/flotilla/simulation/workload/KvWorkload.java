@@ -94,7 +94,7 @@ public final class KvWorkload extends Workload {
               operations,
               recorder.worker(),
               freshnessCheck,
-              world.randomStream(9_000 + i, 0)));
+              world.randomStream(9_000 + i, /* sequence= */ 0)));
     }
     // Without a metadata group, slots never migrate, so each group can be watched separately.
     if (!world.topology().hasMetadataGroup()) {
@@ -104,7 +104,7 @@ public final class KvWorkload extends Workload {
   }
 
   private void watch(int group) {
-    SplittableRandom random = world.randomStream(9_500 + group, 0);
+    SplittableRandom random = world.randomStream(9_500 + group, /* sequence= */ 0);
     watchers.add(
         new GroupWatcher(
             world,
@@ -153,7 +153,7 @@ public final class KvWorkload extends Workload {
   }
 
   List<SequentialClient> newCacheReaders() {
-    SplittableRandom random = world.randomStream(26_100, 0);
+    SplittableRandom random = world.randomStream(26_100, /* sequence= */ 0);
     List<SequentialClient> readers = new ArrayList<>();
     for (int i = 0; i < CACHE_READERS; i++) {
       readers.add(new CacheReader(world, FAST_CLIENT_PLAN, this, random.split()));

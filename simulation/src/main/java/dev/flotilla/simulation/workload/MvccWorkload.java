@@ -45,7 +45,7 @@ public final class MvccWorkload extends Workload {
               plan,
               checker(group).model(),
               watermarks.computeIfAbsent(group, _ -> new MvccClient.HighWatermark()),
-              world.randomStream(9_000 + i, 1));
+              world.randomStream(9_000 + i, /* sequence= */ 1));
       if (i < plan.clients()) {
         clients.add(client);
       } else {
@@ -53,7 +53,7 @@ public final class MvccWorkload extends Workload {
       }
     }
     for (int group : groups) {
-      SplittableRandom random = world.randomStream(9_500 + group, 1);
+      SplittableRandom random = world.randomStream(9_500 + group, /* sequence= */ 1);
       RandomMvccRequests generator = new RandomMvccRequests(random);
       for (int i = 0; i < WATCHERS; i++) {
         SplittableRandom watcherRandom = random.split();

@@ -74,7 +74,7 @@ final class QuotaClient extends SequentialClient {
   QuotaClient(
       World world, WorkloadPlan plan, MetadataChecker metaChecker, Consumer<Quota> setQuota) {
     // The arbitrary number selects an independent random stream.
-    super(world, plan, world.randomStream(26_000, 0));
+    super(world, plan, world.randomStream(26_000, /* sequence= */ 0));
     this.metaChecker = metaChecker;
     this.setQuota = setQuota;
   }

@@ -55,7 +55,7 @@ public final class TxnWorkload {
     bank = new BankTransfers(world, 2 + plan.keys() / 4);
     token = new TokenMoves(world);
     // The arbitrary id selects an independent random generator.
-    SplittableRandom random = world.randomStream(24_001, 0);
+    SplittableRandom random = world.randomStream(24_001, /* sequence= */ 0);
     for (BiConsumer<TxnCaller, Runnable> kind :
         List.<BiConsumer<TxnCaller, Runnable>>of(
             lists::begin, bank::begin, token::begin, new MixedTransactions(plan)::begin)) {

@@ -67,7 +67,7 @@ public final class WriteChain {
   public WriteChain(World world) {
     this.world = world;
     // The arbitrary id keeps this generator independent of the simulation's others.
-    this.random = world.randomStream(22_000, 0);
+    this.random = world.randomStream(22_000, /* sequence= */ 0);
     this.keyspace = new GroupRequests(world, Topology.KEYSPACE, random.split());
   }
 

@@ -20,7 +20,7 @@ final class DelayedRollCalls {
   DelayedRollCalls(World world, int node) {
     this.world = world;
     // The arbitrary id keeps these random numbers independent of the simulation's others.
-    this.random = world.randomStream(26_000 + node, 0);
+    this.random = world.randomStream(26_000 + node, /* sequence= */ 0);
   }
 
   /**

@@ -143,11 +143,11 @@ public final class World {
   }
 
   /**
-   * Returns the n-th random generator for a purpose, an arbitrary id that keeps different uses
-   * independent.
+   * Returns the random generator with a sequence number for a purpose, an arbitrary id that keeps
+   * different uses independent.
    */
-  public SplittableRandom randomStream(long purpose, long n) {
-    return new SplittableRandom(random.longAt(purpose, n));
+  public SplittableRandom randomStream(long purpose, long sequence) {
+    return new SplittableRandom(random.longAt(purpose, sequence));
   }
 
   public Topology topology() {
