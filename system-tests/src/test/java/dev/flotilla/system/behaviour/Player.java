@@ -88,6 +88,9 @@ final class Player implements AutoCloseable {
         .until(() ->
             request("GET /readyz").at("/body/ready").asBoolean(false)
                 && request("GET /api/status").at("/body/progress/done").asBoolean(false)
+                // A balancer warns until it has sent its first load report, a second after its
+                // start.
+                && request("GET /api/slow").at("/body/sources/warning").asString("").isEmpty()
                 && request("POST /api/health").at("/body/healthy").asBoolean(false));
     List<Answer> answers = new ArrayList<>();
     for (String step : steps) {
