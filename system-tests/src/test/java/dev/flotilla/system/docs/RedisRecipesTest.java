@@ -87,6 +87,7 @@ final class RedisRecipesTest {
 
   private static List<String> libraries() throws IOException {
     return Files.readAllLines(PAGE).stream()
+        .dropWhile(line -> !line.equals("## Recipes"))
         .filter(line -> line.startsWith("### "))
         .map(line -> line.substring(4))
         .toList();
