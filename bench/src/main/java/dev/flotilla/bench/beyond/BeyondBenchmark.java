@@ -204,9 +204,17 @@ public final class BeyondBenchmark extends Benchmark {
         // The arguments are the unmeasured and the measured seconds.
         long warmUpFailures = loop.run(0, timing.warmup).failures();
         failures += server.subject() == Subject.FLOTILLA ? warmUpFailures : 0;
-        candidates.add(
-            new TrialRunner.Candidate(
-                server.subject(), "", server.pids(), seconds -> loop.run(1, seconds)));
+        Reading.Generator load =
+            seconds -> {
+              if (server.subject() != Subject.FLOTILLA) {
+                // The runner cannot pause the cluster, whose compactions would slow the other
+                // system.
+                ProcessUsage.awaitQuiet(
+                    () -> ProcessUsage.of(cluster.pids()), Duration.ofSeconds(45));
+              }
+              return loop.run(1, seconds);
+            };
+        candidates.add(new TrialRunner.Candidate(server.subject(), "", server.pids(), load));
       }
       failures +=
           runner.measure(experiment, timing.wholeSeconds(), candidates).stream()

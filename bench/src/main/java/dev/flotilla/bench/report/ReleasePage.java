@@ -58,12 +58,11 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
     }
     MarkdownText text = new MarkdownText();
     text.paragraph(
-        "`bench/run release` measured %s on %s. Servers and clients shared one machine with %s. Flotilla ran on %s, with `memory` at %s.",
+        "`bench/run release` measured %s on %s. Servers and clients shared one machine with %s. Flotilla ran on %s.",
         joinDistinct(conditions -> "commit `" + conditions.commit() + "`"),
         joinDistinct(StoredRun.Conditions::date),
         joinDistinct(StoredRun.Conditions::machine),
-        joinDistinct(StoredRun.Conditions::java),
-        joinDistinct(StoredRun.Conditions::memory));
+        joinDistinct(StoredRun.Conditions::java));
     new TreeMap<>(runs).forEach((part, run) -> section(text, part, run));
     return text.toString();
   }
@@ -71,8 +70,11 @@ record ReleasePage(Map<ReleasePart, StoredRun> runs) {
   private static void section(MarkdownText text, ReleasePart part, StoredRun run) {
     text.paragraph("## %s", part.heading);
     text.paragraph(
-        "The command was `bench/run %s`, at `%s`.%s",
-        String.join(" ", part.arguments()), run.conditions().commit(), competitorVersions(run));
+        "The command was `bench/run %s`, at `%s`, with `memory` at %s.%s",
+        String.join(" ", part.arguments()),
+        run.conditions().commit(),
+        run.conditions().memory(),
+        competitorVersions(run));
     // A failover has no throughput, so it is reported in a sentence instead of a table.
     SampleTables.briefTables(text, run.withSamplesReplaced(Experiment.FAILOVER, List.of()));
     failover(text, run);
