@@ -42,6 +42,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Not thread-safe, except that another thread may read the frozen segment.
  */
 final class WriteBackCache {
+  static final int MIN_CAPACITY = 4 << 10;
 
   /**
    * The largest write is the buffer's size divided by this number. The active segment has the same
@@ -57,7 +58,6 @@ final class WriteBackCache {
 
   private static final int WAYS = 8;
   private static final int BYTES_PER_CELL = 64;
-  private static final int MIN_CAPACITY = 4 << 10;
   private static final int MAX_CAPACITY = 1 << 30;
   private static final int MAX_CHAINS = 1 << 12;
   private static final int BYTES_PER_CHAIN = 512;

@@ -51,7 +51,7 @@ public final class WriteBackEngine implements KvEngine {
   private final KvEngine engine;
   private final Executor executor;
   private final int scannedPrefix;
-  private final WriteBackCache cache;
+  private WriteBackCache cache;
 
   /**
    * Serves cache misses from the engine, and holds the records that {@link #prefetch} has loaded.
@@ -323,6 +323,13 @@ public final class WriteBackEngine implements KvEngine {
       if (backgroundWrite != null) {
         backgroundWrite.cancelOrAwait();
       }
+      // A node may reopen a replica while it still refers to the closed one, and its heap has no
+      // room for both caches.
+      backgroundWrite = null;
+      cache = new WriteBackCache(WriteBackCache.MIN_CAPACITY);
+      tree = newTree();
+      frozenTree = newTree();
+      shortLived.clear();
       engine.close();
     }
   }

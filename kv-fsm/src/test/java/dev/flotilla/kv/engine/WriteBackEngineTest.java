@@ -76,6 +76,25 @@ class WriteBackEngineTest extends SimulatedDiskContract {
   }
 
   @Test
+  void closedEnginesReleaseTheirCachesWhileStillReferenced() {
+    int cacheBytes = 64 << 20;
+    List<KvEngine> closed = new ArrayList<>();
+    // Together the caches exceed the heap, so the loop runs out of memory if they are retained.
+    for (long total = 0; total < Runtime.getRuntime().maxMemory() * 3 / 2; total += cacheBytes) {
+      KvEngine below = new InMemoryEngine(new SimulatedDisk(), "elsewhere");
+      try (KvEngine engine = new WriteBackEngine(below, _ -> {}, cacheBytes, SCANNED_PREFIX)) {
+        engine.write(new KvBatch().put(bytes("a"), bytes("value")));
+        engine.flushAsync(() -> {});
+        closed.add(engine);
+      }
+    }
+
+    assertThat(closed)
+        .allSatisfy(engine ->
+            assertThatThrownBy(() -> engine.get(bytes("a"))).hasMessage("the store is closed"));
+  }
+
+  @Test
   void aWriteThatFindsNoRoomLeavesNothingAndGoesThroughLater() {
     SimulatedDisk small = new SimulatedDisk();
     try (KvEngine engine = writeBack(new InMemoryEngine(small, "elsewhere", 1_000))) {

@@ -17,6 +17,7 @@ import java.util.Map;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
@@ -25,7 +26,9 @@ import tools.jackson.databind.JsonNode;
  * upgrade. Until the upgrade is finalized, each release can read what the other has written.
  */
 final class ContinuedBackupIT {
-  @TempDir Path temp;
+  @TempDir(cleanup = CleanupMode.ON_SUCCESS)
+  Path temp;
+
   @AutoClose private ProcessCluster cluster;
 
   @Test
