@@ -107,8 +107,11 @@ final class RedisLimitsIT {
   }
 
   private RespSocket connect() throws IOException {
-    sockets.add(cluster.connect(0));
-    return sockets.getLast();
+    RespSocket socket = cluster.connect(0);
+    sockets.add(socket);
+    // The balancer lets a script read for longer than the socket's default timeout of 30 seconds.
+    socket.socket().setSoTimeout((int) RedisCluster.PATIENCE.toMillis());
+    return socket;
   }
 
   private interface Greed {
@@ -120,7 +123,6 @@ final class RedisLimitsIT {
     List<Callable<RespSocket>> clients = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       RespSocket socket = connect();
-      socket.socket().setSoTimeout((int) RedisCluster.PATIENCE.toMillis());
       clients.add(() -> {
         greed.show(socket);
         return socket;
