@@ -109,8 +109,8 @@ final class RedisLimitsIT {
   private RespSocket connect() throws IOException {
     RespSocket socket = cluster.connect(0);
     sockets.add(socket);
-    // The balancer lets a script read for longer than the socket's default timeout of 30 seconds.
-    socket.socket().setSoTimeout((int) RedisCluster.PATIENCE.toMillis());
+    // The balancer lets a large script run for five minutes, and runs only one at a time.
+    socket.socket().setSoTimeout((int) TimeUnit.MINUTES.toMillis(8));
     return socket;
   }
 
