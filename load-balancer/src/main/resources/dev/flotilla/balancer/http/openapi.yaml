@@ -1010,6 +1010,7 @@ paths:
           content:
             application/json:
               schema:
+                title: RemovedBalancer
                 type: object
                 required: [summary]
                 properties:
