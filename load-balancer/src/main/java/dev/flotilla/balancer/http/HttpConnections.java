@@ -176,9 +176,20 @@ public final class HttpConnections implements AutoCloseable {
   @Override
   public void close() {
     closing = true;
-    connections.forEach(channel -> channel.pipeline().get(HttpConnection.class).closeWhenIdle());
+    connections.forEach(HttpConnections::closeWhenIdle);
+
     connections.newCloseFuture().awaitUninterruptibly(drainTimeout.toNanos(), TimeUnit.NANOSECONDS);
     connections.close();
     blockingExecutor.shutdownNow(); // interrupts requests that still wait
+  }
+
+  private static void closeWhenIdle(Channel channel) {
+    HttpConnection connection = channel.pipeline().get(HttpConnection.class);
+    if (connection != null) {
+      connection.closeWhenIdle();
+    } else {
+      // The event loop is building or tearing down the pipeline, so no request is in flight.
+      channel.close();
+    }
   }
 }
