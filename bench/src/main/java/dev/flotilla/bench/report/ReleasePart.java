@@ -11,7 +11,7 @@ public enum ReleasePart {
   CLIENTS("HTTP, etcd clients and failover", "--only http,grpc,failover --rounds 5", "targets"),
   REDIS(
       "The Redis port",
-      "redis --only set,hset,pipeline,lpush,zadd,get,get-pipeline,get-uncached,get-stale,bullmq,stream,failover --no-baselines --rivals valkey --warmup 150 --rounds 5 --seconds 3",
+      "redis --only set,hset,multi,pipeline,lpush,zadd,get,get-pipeline,get-uncached,get-stale,bullmq,stream,failover --no-baselines --rivals valkey --warmup 150 --cache-warmup 15 --rounds 5 --seconds 3",
       "redis"),
   TRANSACTIONS(
       "Transactions",
