@@ -15,7 +15,7 @@ public enum ReleasePart {
       "redis"),
   TRANSACTIONS(
       "Transactions",
-      "transactions --only writes,transfers --rivals etcd --warmup 80 --rounds 5 --seconds 3",
+      "transactions --only writes,transfers --rivals etcd --warmup 320 --rounds 5 --seconds 3",
       "transactions"),
 
   /** Measures random reads and writes of ten times more data than a node has memory. */
