@@ -107,11 +107,8 @@ final class RedisLimitsIT {
   }
 
   private RespSocket connect() throws IOException {
-    RespSocket socket = cluster.connect(0);
-    sockets.add(socket);
-    // The balancer lets a large script run for five minutes, and runs only one at a time.
-    socket.socket().setSoTimeout((int) TimeUnit.MINUTES.toMillis(8));
-    return socket;
+    sockets.add(cluster.connect(0));
+    return sockets.getLast();
   }
 
   private interface Greed {
@@ -123,6 +120,7 @@ final class RedisLimitsIT {
     List<Callable<RespSocket>> clients = new ArrayList<>();
     for (int i = 0; i < count; i++) {
       RespSocket socket = connect();
+      socket.socket().setSoTimeout((int) RedisCluster.PATIENCE.toMillis());
       clients.add(() -> {
         greed.show(socket);
         return socket;
@@ -271,6 +269,8 @@ final class RedisLimitsIT {
   }
 
   private static String runAfterAWrite(RespSocket socket, String script) throws IOException {
+    // The balancer lets a large script run for five minutes, and runs only one at a time.
+    socket.socket().setSoTimeout((int) TimeUnit.MINUTES.toMillis(8));
     String key = "before:" + socket.socket().getLocalPort();
     String reply = call(socket, "EVAL", "redis.call('set', KEYS[1], 1) " + script, "1", key);
     assertThat(call(socket, "EXISTS", key)).as(reply).isEqualTo(":0");
