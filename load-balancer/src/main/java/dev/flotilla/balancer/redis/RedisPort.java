@@ -270,10 +270,23 @@ public final class RedisPort implements AutoCloseable {
                     && clients.hasAccessRules())));
   }
 
+  private void reject(Channel channel, PortKind kind) {
+    if (tls == null || kind != PortKind.SENTINEL) {
+      channel.close();
+    } else if (clients.admit(channel, kind)) {
+      channels.add(channel);
+      channel.config().setOption(ChannelOption.ALLOW_HALF_CLOSURE, false);
+      channel.pipeline().addLast(new TlsDetector(tls), new CloseOnFirstRequest());
+    }
+  }
+
   private void accept(Channel channel, PortKind kind) {
     CommandService loaded = kind == PortKind.SENTINEL ? sentinelService : service;
-    if (loaded == null || clients.isStopping() || shouldReject(kind)) {
+    if (loaded == null || clients.isStopping()) {
       channel.close();
+    } else if (shouldReject(kind)) {
+      reject(channel, kind);
+
     } else if (clients.admit(channel, kind)) {
       channels.add(channel);
       channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);

@@ -9,12 +9,20 @@ import dev.flotilla.balancer.membership.TestBalancers;
 import dev.flotilla.balancer.membership.TestBalancers.Instance;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.testing.RespSocket;
+import dev.flotilla.tls.CertificateFiles;
+import dev.flotilla.tls.Credentials;
+import io.netty.handler.ssl.util.SelfSignedCertificate;
 import java.io.IOException;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import javax.net.ssl.SSLSocket;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
 
 /** The port belongs to the balancer b2, and b1 is the master of the name {@code m}. */
 final class SentinelPortTest {
@@ -192,6 +200,31 @@ final class SentinelPortTest {
     }
     b2.cutOff = false;
     assertThat(port.connectToSentinel().call(ASK)).isEqualTo(B1);
+  }
+
+  @Test
+  @SuppressWarnings("deprecation") // The successor of SelfSignedCertificate is a separate library.
+  void anIsolatedSentinelCompletesTheTlsHandshakeBeforeItCloses(@TempDir Path folder)
+      throws Exception {
+    SelfSignedCertificate own = new SelfSignedCertificate("localhost");
+    Path certificate = own.certificate().toPath();
+    CertificateFiles files =
+        new CertificateFiles(
+            certificate, certificate, own.privateKey().toPath(), folder.resolve("revoked"));
+    b2.cutOff = true;
+    balancers.pass(3_000);
+    try (Credentials credentials = Credentials.load(files)) {
+      port.credentials = credentials;
+      SSLSocket socket = (SSLSocket) credentials.sslContext().getSocketFactory().createSocket();
+      InetAddress host = InetAddress.getByAddress("localhost", new byte[] {127, 0, 0, 1});
+      try (RespSocket client =
+          new RespSocket(socket, new InetSocketAddress(host, port.port().lastPort()))) {
+        socket.startHandshake();
+        assertThat(client.call(ASK)).isEqualTo(RespSocket.CLOSED);
+      }
+    } finally {
+      own.delete();
+    }
   }
 
   @Test

@@ -40,6 +40,7 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.pubsub.NotificationSetting;
 import dev.flotilla.testing.RespSocket;
+import dev.flotilla.tls.Credentials;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.EventLoop;
@@ -83,6 +84,9 @@ final class TestRedisPort implements AutoCloseable {
 
   /** If not null, the Sentinel port is opened too. */
   BalancerMembership membership;
+
+  /** If not null, the ports use TLS. */
+  Credentials credentials;
 
   /** Defaults to the minimum: 32 MiB for admission control, and as much overflow memory. */
   long memoryBytes = 1;
@@ -203,7 +207,7 @@ final class TestRedisPort implements AutoCloseable {
               environment,
               network.nextLoop());
       HttpOptions listen =
-          new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), null);
+          new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), credentials);
       lone = new LoneLoad(cluster);
       ClusterLoad load = lone.load;
       gate.recorder().addListener(load);
