@@ -285,7 +285,8 @@ public final class RedisPort implements AutoCloseable {
     if (loaded == null || clients.isStopping()) {
       channel.close();
     } else if (shouldReject(kind)) {
-      reject(channel, kind);
+            reject(channel, kind);
+
 
     } else if (clients.admit(channel, kind)) {
       channels.add(channel);
