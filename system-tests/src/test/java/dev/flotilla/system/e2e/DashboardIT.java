@@ -15,6 +15,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.IntConsumer;
@@ -301,14 +302,17 @@ final class DashboardIT {
     pages.checkRangeOfCharts();
   }
 
-  private static List<String> controlsWithoutName() {
+    /** Adds the names that it reads to {@code names}, and reads none twice. */
+  private static List<String> controlsWithoutName(Map<WebElement, String> names) {
     String shown =
         "return [...document.querySelectorAll('button, input, textarea, select, a[href]')]"
             + ".filter((control) => control.checkVisibility())";
     return ((List<?>) browser.executeScript(shown))
         .stream()
             .map(WebElement.class::cast)
-            .filter(control -> control.getAccessibleName().isBlank() && control.isDisplayed())
+                        .filter(each -> names.computeIfAbsent(each, WebElement::getAccessibleName).isBlank())
+            .filter(WebElement::isDisplayed)
+
             .map(control -> control.getDomProperty("outerHTML"))
             .toList();
   }
@@ -319,11 +323,15 @@ final class DashboardIT {
     openGroups();
     for (String page : DashboardWindow.PAGES) {
       window.open(page);
-      // Retries if a notice and its button disappear while the names are read.
+            // A live page may remove a control while the names are read. The next pass reads only the
+      // missing names, because reading all of them can take longer than the page stays unchanged.
+      Map<WebElement, String> names = new HashMap<>();
+
       List<String> nameless =
           new WebDriverWait(browser, TIMEOUT)
               .ignoring(StaleElementReferenceException.class)
-              .until(_ -> controlsWithoutName());
+                            .withMessage(page)
+              .until(_ -> controlsWithoutName(names));
       assertThat(nameless).as(page).isEmpty();
       assertThat(Accessibility.notForKeyboards(browser)).as(page).isEmpty();
     }
