@@ -34,8 +34,8 @@ if role == "worker":
 for number in itertools.count():
     try:
         note.delay(number)
-        # The worker hears a ping through its subscription.
-        if number % 20 == 0 and app.control.ping(limit=1):
+        # The worker hears a ping through its subscription. On a busy machine, it misses the default timeout of 1 s.
+        if number % 20 == 0 and app.control.ping(limit=1, timeout=5):
             say("celery", "done", "ping", number, 0)
     except Exception as error:
         print(repr(error), file=sys.stderr)
