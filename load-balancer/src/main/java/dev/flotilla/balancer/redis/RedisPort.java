@@ -285,8 +285,7 @@ public final class RedisPort implements AutoCloseable {
     if (loaded == null || clients.isStopping()) {
       channel.close();
     } else if (shouldReject(kind)) {
-            reject(channel, kind);
-
+      reject(channel, kind);
 
     } else if (clients.admit(channel, kind)) {
       channels.add(channel);

@@ -302,7 +302,7 @@ final class DashboardIT {
     pages.checkRangeOfCharts();
   }
 
-    /** Adds the names that it reads to {@code names}, and reads none twice. */
+  /** Adds the names that it reads to {@code names}, and reads none twice. */
   private static List<String> controlsWithoutName(Map<WebElement, String> names) {
     String shown =
         "return [...document.querySelectorAll('button, input, textarea, select, a[href]')]"
@@ -310,9 +310,8 @@ final class DashboardIT {
     return ((List<?>) browser.executeScript(shown))
         .stream()
             .map(WebElement.class::cast)
-                        .filter(each -> names.computeIfAbsent(each, WebElement::getAccessibleName).isBlank())
+            .filter(each -> names.computeIfAbsent(each, WebElement::getAccessibleName).isBlank())
             .filter(WebElement::isDisplayed)
-
             .map(control -> control.getDomProperty("outerHTML"))
             .toList();
   }
@@ -323,14 +322,14 @@ final class DashboardIT {
     openGroups();
     for (String page : DashboardWindow.PAGES) {
       window.open(page);
-            // A live page may remove a control while the names are read. The next pass reads only the
+      // A live page may remove a control while the names are read. The next pass reads only the
       // missing names, because reading all of them can take longer than the page stays unchanged.
       Map<WebElement, String> names = new HashMap<>();
 
       List<String> nameless =
           new WebDriverWait(browser, TIMEOUT)
               .ignoring(StaleElementReferenceException.class)
-                            .withMessage(page)
+              .withMessage(page)
               .until(_ -> controlsWithoutName(names));
       assertThat(nameless).as(page).isEmpty();
       assertThat(Accessibility.notForKeyboards(browser)).as(page).isEmpty();

@@ -54,11 +54,10 @@ final class SentinelClientsIT {
           survive(servers, clients, victim, outage);
         }
       }
-            // Most libraries ask the first machine's Sentinel first, so they must get past its rejection.
+      // Most libraries ask the first machine's Sentinel first, so they must get past its rejection.
       servers.moveClientsTo(1);
       clients.awaitWork("the master on machine 1");
       survive(servers, clients, 1, Outage.CUT_OFF_FROM_PEERS);
-
 
       assertThat(clients.lostWrites()).isEmpty();
       reportWrites(clients);
