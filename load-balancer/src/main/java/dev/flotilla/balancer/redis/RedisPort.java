@@ -286,7 +286,6 @@ public final class RedisPort implements AutoCloseable {
       channel.close();
     } else if (shouldReject(kind)) {
       reject(channel, kind);
-
     } else if (clients.admit(channel, kind)) {
       channels.add(channel);
       channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
@@ -352,6 +351,8 @@ public final class RedisPort implements AutoCloseable {
   public void close() {
     listeners.forEach(listener -> listener.close().awaitUninterruptibly());
     var _ = Network.execute(loop, clients::stop);
+    // Rejected connections have no commands to finish.
+    channels.close(channel -> channel.pipeline().get(CloseOnFirstRequest.class) != null);
     channels
         .newCloseFuture()
         .awaitUninterruptibly(options.sharedPortOptions().drain().toNanos(), TimeUnit.NANOSECONDS);

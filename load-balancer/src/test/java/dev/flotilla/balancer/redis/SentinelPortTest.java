@@ -2,6 +2,7 @@ package dev.flotilla.balancer.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
+import static org.junit.jupiter.api.Assertions.assertTimeout;
 
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.TestAccess;
@@ -20,6 +21,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import javax.net.ssl.SSLSocket;
+import org.assertj.core.api.ThrowingConsumer;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -203,8 +205,26 @@ final class SentinelPortTest {
   }
 
   @Test
-  @SuppressWarnings("deprecation") // The successor of SelfSignedCertificate is a separate library.
   void anIsolatedSentinelCompletesTheTlsHandshakeBeforeItCloses(@TempDir Path folder)
+      throws Exception {
+    withRejectedTlsClient(
+        folder, client -> assertThat(client.call(ASK)).isEqualTo(RespSocket.CLOSED));
+  }
+
+  /** The rejected connection would time out by itself after ten seconds. */
+  @Test
+  void aShutdownDoesNotWaitForARejectedClientThatSendsNothing(@TempDir Path folder)
+      throws Exception {
+    withRejectedTlsClient(
+        folder,
+        client -> {
+          assertTimeout(Duration.ofSeconds(7), port.port()::close);
+          assertThat(client.read()).isEqualTo(RespSocket.CLOSED);
+        });
+  }
+
+  @SuppressWarnings("deprecation") // The successor of SelfSignedCertificate is a separate library.
+  private void withRejectedTlsClient(Path folder, ThrowingConsumer<RespSocket> afterHandshake)
       throws Exception {
     SelfSignedCertificate own = new SelfSignedCertificate("localhost");
     Path certificate = own.certificate().toPath();
@@ -220,7 +240,7 @@ final class SentinelPortTest {
       try (RespSocket client =
           new RespSocket(socket, new InetSocketAddress(host, port.port().lastPort()))) {
         socket.startHandshake();
-        assertThat(client.call(ASK)).isEqualTo(RespSocket.CLOSED);
+        afterHandshake.accept(client);
       }
     } finally {
       own.delete();
