@@ -325,7 +325,6 @@ final class DashboardIT {
       // A live page may remove a control while the names are read. The next pass reads only the
       // missing names, because reading all of them can take longer than the page stays unchanged.
       Map<WebElement, String> names = new HashMap<>();
-
       List<String> nameless =
           new WebDriverWait(browser, TIMEOUT)
               .ignoring(StaleElementReferenceException.class)
