@@ -2,13 +2,16 @@ package dev.flotilla.system.e2e;
 
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import org.openqa.selenium.Keys;
+import org.openqa.selenium.WebElement;
 import org.openqa.selenium.chrome.ChromeDriver;
 import org.openqa.selenium.interactions.Actions;
 
 /**
  * Automated checks of the Web Content Accessibility Guidelines 2.2: text contrast (1.4.3, level
- * AA), keyboard access to every control (2.1.1), and visible focus (2.4.7).
+ * AA), keyboard access to every control (2.1.1), visible focus (2.4.7), and names of controls
+ * (4.1.2).
  */
 final class Accessibility {
   /** More presses of Tab than there are controls on the page. */
@@ -125,6 +128,23 @@ final class Accessibility {
     }
     found.addAll(texts(browser.executeScript(NOT_REACHED)));
     return found;
+  }
+
+  /**
+   * Returns the controls without an accessible name. Adds the names that it reads to {@code names},
+   * and reads none twice.
+   */
+  static List<String> withoutName(ChromeDriver browser, Map<WebElement, String> names) {
+    String shown =
+        "return [...document.querySelectorAll('button, input, textarea, select, a[href]')]"
+            + ".filter((control) => control.checkVisibility())";
+    return ((List<?>) browser.executeScript(shown))
+        .stream()
+            .map(WebElement.class::cast)
+            .filter(each -> names.computeIfAbsent(each, WebElement::getAccessibleName).isBlank())
+            .filter(WebElement::isDisplayed)
+            .map(control -> control.getDomProperty("outerHTML"))
+            .toList();
   }
 
   private static List<String> texts(Object list) {

@@ -302,20 +302,6 @@ final class DashboardIT {
     pages.checkRangeOfCharts();
   }
 
-  /** Adds the names that it reads to {@code names}, and reads none twice. */
-  private static List<String> controlsWithoutName(Map<WebElement, String> names) {
-    String shown =
-        "return [...document.querySelectorAll('button, input, textarea, select, a[href]')]"
-            + ".filter((control) => control.checkVisibility())";
-    return ((List<?>) browser.executeScript(shown))
-        .stream()
-            .map(WebElement.class::cast)
-            .filter(each -> names.computeIfAbsent(each, WebElement::getAccessibleName).isBlank())
-            .filter(WebElement::isDisplayed)
-            .map(control -> control.getDomProperty("outerHTML"))
-            .toList();
-  }
-
   @Test
   @Order(4)
   void everyControlHasANameAndTheKeyboardReachesIt() {
@@ -329,7 +315,7 @@ final class DashboardIT {
           new WebDriverWait(browser, TIMEOUT)
               .ignoring(StaleElementReferenceException.class)
               .withMessage(page)
-              .until(_ -> controlsWithoutName(names));
+              .until(_ -> Accessibility.withoutName(browser, names));
       assertThat(nameless).as(page).isEmpty();
       assertThat(Accessibility.notForKeyboards(browser)).as(page).isEmpty();
     }
