@@ -5,7 +5,8 @@ import threading
 import time
 
 from celery_settings import app
-from redis_settings import master
+from concurrent_discovery import assert_no_sentinel_is_forgotten
+from redis_settings import master, sentinel
 
 
 def now():
@@ -58,6 +59,7 @@ def work():
 if sys.argv[1] == "worker":
     app.worker_main(["worker", "--concurrency=1"])
 else:
+    assert_no_sentinel_is_forgotten(type(sentinel))
     for step in (write, listen, work):
         threading.Thread(target=repeat, args=(0.5, step)).start()
     repeat(1, enqueue)
