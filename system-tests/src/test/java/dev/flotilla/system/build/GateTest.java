@@ -60,6 +60,19 @@ final class GateTest {
   }
 
   @Test
+  void theGateFailsWhenPyflakesRejectsAFile() throws Exception {
+    SmallRepository repository = new SmallRepository(temp, CORE);
+    repository.write("core/client.py", "import os");
+    repository.commit();
+    repository.breakProgram("pyflakes3");
+
+    Ran ran = repository.run(".ci/run lint");
+
+    assertThat(ran.exitCode()).as(ran.output()).isNotZero();
+    assertThat(ran.output()).contains("lint FAILED");
+  }
+
+  @Test
   void theGateNamesSuitesThatWouldEndTooLateOrLackATool() throws Exception {
     SmallRepository repository =
         new SmallRepository(temp, CORE, "LongIT 1500 - a", "ShortIT 1 - a", "ToolIT 1 unknown a");

@@ -37,7 +37,7 @@ final class SmallRepository {
     }
     program("java", "[ $1 = -version ] && exec echo 'version \"25\"'; for a; do n=${a##*.}; done");
     program("mvn", "n=$1; echo \"$*\" >>$m/maven");
-    for (String quiet : List.of("javac", "shellcheck", "npm", "npx")) {
+    for (String quiet : List.of("javac", "shellcheck", "pyflakes3", "npm", "npx")) {
       program(quiet, "exit 0");
     }
     String noRelease = "echo surfaces $(git hash-object /dev/null) >.ci/proven";
