@@ -35,7 +35,8 @@ class LargeListingTest {
   void onlyTheMemoryOfALargeJobBoundsAListing() {
     String fill = "for i = 1, 1000 do redis.call('SET', i .. ARGV[1], 1) end";
     for (int part = 0; part < 17; part++) {
-      redis.call("EVAL", fill, "0", "k".repeat(4_000) + part);
+      // The padding comes last, because keys with a long common prefix are slow to sort.
+      redis.call("EVAL", fill, "0", ":" + part + "k".repeat(4_000));
     }
 
     assertThat(((Reply.Array) redis.run("KEYS *")).items().size()).isEqualTo(17_000);

@@ -76,12 +76,14 @@ final class Comparison {
 
   private void compare(
       String step, String fact, JsonNode before, JsonNode now, List<Difference> found) {
+    if (before.equals(now)) {
+      return;
+    }
     boolean varies = varies(step, fact);
     if (varies && !now.isMissingNode() && (before.isNull() || now.isNull())) {
       return;
     }
-    if (!type(before).equals(type(now))
-        || (!varies && before.isValueNode() && !before.equals(now))) {
+    if (!type(before).equals(type(now)) || (!varies && before.isValueNode())) {
       found.add(new Difference(step, fact, shown(before), shown(now)));
     } else if (before.isObject()) {
       String prefix = fact.isEmpty() ? "" : fact + ".";

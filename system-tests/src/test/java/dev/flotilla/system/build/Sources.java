@@ -46,6 +46,7 @@ final class Sources {
 
   private final Path root;
   private final Set<String> files = new TreeSet<>();
+  private final Set<String> javaFiles = new HashSet<>();
   private final Set<String> folders = new HashSet<>();
 
   /** Source files by fully qualified class name. Tests in two modules may share a name. */
@@ -89,6 +90,7 @@ final class Sources {
     files.add(file);
     Matcher java = JAVA_FILE.matcher(file);
     if (java.matches()) {
+      javaFiles.add(file);
       classes.computeIfAbsent(java.group(3).replace('/', '.'), _ -> new ArrayList<>()).add(file);
     }
   }
@@ -122,7 +124,7 @@ final class Sources {
     while (!open.isEmpty()) {
       String file = open.remove();
       for (String path : used.computeIfAbsent(file, this::usedDirectly)) {
-        if (reached.putIfAbsent(path, file) == null && JAVA_FILE.matcher(path).matches()) {
+        if (reached.putIfAbsent(path, file) == null && javaFiles.contains(path)) {
           open.add(path);
         }
       }

@@ -48,8 +48,9 @@ record Suite(
    * always wins.
    */
   boolean watches(String path) {
+    String excluded = EXCLUDED + path;
     return paths.stream().anyMatch(listed -> contains(listed, path))
-        && paths.stream().noneMatch(listed -> contains(listed, EXCLUDED + path));
+        && paths.stream().noneMatch(listed -> contains(listed, excluded));
   }
 
   /** Returns all files and directories that the suite lists, including the excluded ones. */
@@ -58,6 +59,7 @@ record Suite(
   }
 
   static boolean contains(String folder, String path) {
-    return (path + "/").startsWith(folder + "/");
+    return path.startsWith(folder)
+        && (path.length() == folder.length() || path.charAt(folder.length()) == '/');
   }
 }
