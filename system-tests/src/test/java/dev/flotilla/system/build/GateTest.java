@@ -64,12 +64,25 @@ final class GateTest {
     SmallRepository repository = new SmallRepository(temp, CORE);
     repository.write("core/client.py", "import os");
     repository.commit();
+    assertThat(repository.run(".ci/run lint").exitCode()).isZero();
     repository.breakProgram("pyflakes3");
 
     Ran ran = repository.run(".ci/run lint");
 
     assertThat(ran.exitCode()).as(ran.output()).isNotZero();
-    assertThat(ran.output()).contains("lint FAILED");
+    assertThat(ran.output()).contains("pyflakes3 rejects core/client.py\n", "lint FAILED");
+  }
+
+  @Test
+  void theGateSaysThatPyflakesIsMissing() throws Exception {
+    SmallRepository repository = new SmallRepository(temp, CORE);
+    // The real PATH may have both programs, so the script's lookup hides them.
+    String lookup = "on_path() { [[ $1 != pyflakes3 && $1 != apt-get ]]; }";
+
+    Ran ran = repository.run("echo '" + lookup + "' >>.ci/lib/tools.sh && .ci/run lint");
+
+    assertThat(ran.exitCode()).as(ran.output()).isOne();
+    assertThat(ran.output()).contains("the tool pyflakes3 is missing", "lint FAILED");
   }
 
   @Test

@@ -52,7 +52,7 @@ final class SmallRepository {
   }
 
   void breakProgram(String name) throws IOException {
-    program(name, "exit 1");
+    program(name, "echo " + name + " rejects \"$@\" >&2; exit 1");
   }
 
   static String fileOf(String testClass) {
