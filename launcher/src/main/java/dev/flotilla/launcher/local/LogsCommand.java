@@ -153,7 +153,8 @@ public final class LogsCommand implements Callable<Integer> {
       return new CommandFailure(
           name == null ? ExitCode.FAILED : ExitCode.NOT_FOUND,
           "There are no logs in " + directory + ".",
-          "Name a cluster with --cluster FILE or --data-dir, or start one with: flotilla start");
+          "Start a cluster with: flotilla start (or name its folder with --data-dir)."
+              + " To name its cluster file, use --cluster.");
     }
     return CommandFailure.notFound(
         "There is no log of " + name + DidYouMean.hint(name, known) + " in " + directory + ".",

@@ -142,7 +142,8 @@ class LogsCommandTest {
   @Test
   void noLogsAtAllAreOneAndSayHowToGetSome() {
     assertThat(logs()).isEqualTo(ExitCode.FAILED);
-    assertThat(run.err()).contains("There are no logs in", "flotilla start", "--cluster");
+    assertThat(run.err())
+        .contains("There are no logs in", "Start a cluster with: flotilla start", "--cluster");
   }
 
   @Test

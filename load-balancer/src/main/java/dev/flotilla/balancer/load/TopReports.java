@@ -116,7 +116,7 @@ final class TopReports {
             sums -> sums.calls >= HOT_CALLS && sums.calls >= HOT_SHARE * total.calls)
         .map(row ->
             format(
-                "%s is hot: it is in %.0f %% of all operations, %,.0f per second.",
+                "%s is hot: it is in %.0f %% of all operations, %,.0f a second.",
                 names.describe(row.getKey().name()),
                 Math.min(100, 100 * row.getValue().calls / total.calls),
                 row.getValue().calls));
@@ -132,7 +132,7 @@ final class TopReports {
                     && sums.bytes >= LARGE_SHARE * total.bytes)
         .map(row ->
             format(
-                "%s is large: at %,.0f KiB per call, it makes %.0f %% of all bytes.",
+                "%s is large: at %,.0f KiB a call, it makes %.0f %% of all bytes.",
                 names.describe(row.getKey().name()),
                 row.getValue().bytes / row.getValue().calls / 1024,
                 Math.min(100, 100 * row.getValue().bytes / total.bytes)));

@@ -121,7 +121,7 @@ final class ClusterLoadTest {
     }
 
     assertThat(top().findings())
-        .containsExactly("The key hot is hot: it is in 93 % of all operations, 130 per second.");
+        .containsExactly("The key hot is hot: it is in 93 % of all operations, 130 a second.");
     assertThat(two.load.top(Permissions.ALL, 5).join().keysByCalls())
         .isEqualTo(top().keysByCalls());
     assertThat(top().sources()).isEqualTo(new LoadSources(List.of("one", "two"), List.of(), ""));
@@ -314,7 +314,7 @@ final class ClusterLoadTest {
     assertThat(top().findings())
         .containsExactly(
             "39 % of the operations on g1 have failed, and it has no leader.",
-            "The key large is large: at 1,024 KiB per call, it makes 100 % of all bytes.",
+            "The key large is large: at 1,024 KiB a call, it makes 100 % of all bytes.",
             "The script abc is slow: a call takes 900 ms on average.",
             "The key jobs is slow: a call takes 900 ms on average.");
   }
