@@ -60,15 +60,19 @@ run_tests() {
     dev.flotilla.testing.TestMain "${classes[@]}"
 }
 
-# Runs a command for at most so many seconds. It gets its own process group, so that the servers of a test end with it.
-job=""
+# Runs a command for at most so many seconds, and only until SECONDS reaches the deadline, if there is one. The command
+# gets its own process group, so that the servers of a test end with it.
+job="" deadline=""
 run_job() {
-  local status=0
-  timeout --kill-after=20 "$@" </dev/null &
+  local seconds=$1 status=0
+  if [[ -n "$deadline" ]] && ((SECONDS + seconds > deadline)); then
+    seconds=$((deadline > SECONDS ? deadline - SECONDS : 1))
+  fi
+  timeout --kill-after=20 "$seconds" "${@:2}" </dev/null &
   job=$!
   wait "$job" || status=$?
   job=""
-  ((status != 124)) || echo "error: stopped after $1 s." >&2
+  ((status != 124)) || echo "Stopped after $seconds s." >&2
   return "$status"
 }
 

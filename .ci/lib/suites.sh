@@ -1,26 +1,28 @@
 # shellcheck shell=bash
-# Reads .ci/suites and .ci/proven, says which suites are due, and runs them.
+# Reads .ci/suites, and runs its suites.
 
-readonly SURFACES='*/src/test/resources/surface/*.txt'
-
-suites=()
-declare -A usual_seconds=() tools_of=() paths_of=() files_of=() options_of=() groups=()
+suites=() areas=()
+declare -A area_of=() usual_seconds=() tools_of=() files_of=() options_of=() groups=()
 
 read_suites() {
-  local name seconds tools paths rest word file tests
+  local name seconds tools rest word file tests
   tests=$(git ls-files --cached --others --exclude-standard '*/src/test/java/*Test.java' '*/src/test/java/*IT.java')
-  while read -r name seconds tools paths rest; do
+  while read -r name seconds tools rest; do
     case "$name" in
     '' | '#'*) continue ;;
+    '['*']')
+      areas+=("${name:1:-1}")
+      continue
+      ;;
     @*)
-      groups[$name]=$(expand "$tools $paths $rest") # after the equals sign
+      groups[$name]=$(expand "$tools $rest") # after the equals sign
       continue
       ;;
     esac
     suites+=("$name")
+    area_of[$name]=${areas[-1]}
     usual_seconds[$name]=$seconds
     tools_of[$name]=$(expand "$tools")
-    paths_of[$name]=$(expand "$paths")
     files_of[$name]="" options_of[$name]=""
     [[ "$rest" =~ (^| )[A-Z] ]] || rest="$name $rest"
     for word in $rest; do
@@ -32,7 +34,6 @@ read_suites() {
           exit 1
         fi
         files_of[$name]+=" $file"
-        paths_of[$name]+=" ${file%/*}" # the helpers of a test lie beside it
       else
         echo "error: .ci/suites: there is no test class $word." >&2
         exit 1
@@ -54,60 +55,19 @@ expand() {
   done
 }
 
-proven() {
-  awk -v name="$1" '$1 == name { print $2 }' .ci/proven
+# Whether the first argument is among the others.
+is_among() {
+  [[ " ${*:2} " == *" $1 "* ]]
 }
 
-# Replaces the file in one step, so that an interruption loses nothing. Without a commit, the suite loses its line.
-record_proven() {
-  awk -v name="$1" '$1 != name' .ci/proven | cat - <([[ -z "${2:-}" ]] || echo "$1 $2") | LC_ALL=C sort >"$LOGS/proven"
-  mv "$LOGS/proven" .ci/proven
-}
-
-# Whether the working tree differs from a commit in a list of paths. It does if the commit is unknown.
-differs() {
-  local paths
-  read -ra paths <<<"$2"
-  ! git diff --quiet "${1:-none}" -- "${paths[@]}" 2>/dev/null ||
-    [[ -n "$(git ls-files --others --exclude-standard -- "${paths[@]}")" ]]
-}
-
-# Prints the suites that are due: first those whose own tests have changed, and each part in an order drawn from the commit.
-due_suites() {
-  local name since rank head
-  head=$(git rev-parse HEAD)
+# Prints each suite once that the arguments name, by its own name or by its area.
+suites_in() {
+  local name
   for name in "${suites[@]}"; do
-    since=$(proven "$name")
-    differs "$since" "${paths_of[$name]}" || continue
-    differs "$since" "${files_of[$name]}" && rank=0 || rank=1
-    echo "$rank$(git hash-object --stdin <<<"$head $name") $name"
-  done | LC_ALL=C sort | cut -d ' ' -f 2
-}
-
-# Stands for the recorded surfaces of all releases, wherever their files lie.
-hash_of_surfaces() {
-  git ls-files --cached --others --exclude-standard "$SURFACES" | git hash-object --stdin-paths | LC_ALL=C sort |
-    git hash-object --stdin
-}
-
-# .ci/full notes the surfaces whenever it leaves nothing due. So other surfaces mean a release that it has not proven.
-refuse_unproven_release() {
-  local due
-  [[ "$(hash_of_surfaces)" != "$(proven surfaces)" ]] || return 0
-  due=$(due_suites | xargs)
-  if [[ -n "$due" ]]; then
-    echo "error: this change records the surface of a release, but suites are due. Run .ci/full: $due" >&2
-    return 1
-  fi
-}
-
-# How long a suite may take with the installation of its tools. Times vary on a shared machine, so it adds a third.
-expected_seconds() {
-  local tool seconds=${usual_seconds[$1]}
-  for tool in ${tools_of[$1]}; do
-    has_tool "$tool" || seconds=$((seconds + $(tool_seconds "$tool")))
+    if is_among "$name" "$@" || is_among "${area_of[$name]}" "$@"; then
+      echo "$name"
+    fi
   done
-  echo $((seconds * 4 / 3))
 }
 
 provide_tools_of() {
@@ -128,46 +88,12 @@ run_suite() {
   run_tests "$limit" "$module" ${options_of[$name]} "$@" "${classes[@]}"
 }
 
-# Runs the due suites that can end in time, and names the others. Arguments: the value of SECONDS by which all must have
-# ended, and a suite that has run already.
-run_selected_suites() {
-  local name left=()
-  for name in $(due_suites); do
-    [[ "$name" != "$2" ]] || continue
-    if ((SECONDS + $(expected_seconds "$name") > $1)) || ! provide_tools_of "$name"; then
-      left+=("$name")
-    else
-      echo "-- $name"
-      run_suite "$name" || return
-    fi
-  done
-  ((${#left[@]} == 0)) || echo "Due, but left to .ci/full: ${left[*]}"
-}
-
-# Runs a suite, and records the commit if it passes there without a skipped test. Arguments: as for run_suite.
-prove_suite() {
+# Like run_suite, but installs the suite's tools first, and fails if one is missing or a test is skipped.
+run_whole_suite() {
   local name=$1 began
   shift
   provide_tools_of "$name" || return
   began=$SECONDS
-  if ! run_suite "$name" -Dflotilla.skips=fail "$@"; then
-    record_proven "$name"
-    return 1
-  fi
+  run_suite "$name" -Dflotilla.skips=fail "$@" || return
   echo "$name passed in $((SECONDS - began)) s (usually ${usual_seconds[$name]})"
-  if (($# > 0)) || differs "$compiled_commit" "${paths_of[$name]}" || [[ " $uncommitted " == *" $name "* ]]; then
-    echo "note: it is not recorded, because it ran with other options or with changes that are not committed."
-  else
-    record_proven "$name" "$compiled_commit"
-  fi
-}
-
-# Notes what is about to be compiled, because the working tree may change while the suites run.
-compiled_commit="" uncommitted=""
-note_sources() {
-  local name
-  compiled_commit=$(git rev-parse --short=12 HEAD)
-  for name in "${suites[@]}"; do
-    ! differs HEAD "${paths_of[$name]}" || uncommitted+=" $name"
-  done
 }

@@ -35,7 +35,7 @@ public final class TestMain {
                 || summary.getTestsSucceededCount() == 0);
     boolean failed = summary.getTotalFailureCount() > 0;
     if (incomplete && !failed) {
-      out.println("error: tests were skipped, so the suite is not proven.");
+      out.println("error: tests were skipped, so the suite has not passed.");
     }
     out.flush();
     System.exit(failed || incomplete ? 1 : 0); // tests may leave threads behind

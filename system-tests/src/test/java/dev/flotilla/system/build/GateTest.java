@@ -1,26 +1,28 @@
 package dev.flotilla.system.build;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.system.build.SmallRepository.Ran;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What {@code .ci/run} and {@code .ci/full} choose, record and refuse. */
+/** What {@code .ci/run} and {@code .ci/full} choose and refuse. */
 @EnabledOnOs(OS.LINUX)
 final class GateTest {
-  private static final String CORE = "CoreIT 1 - core";
+  private static final String AREA = "[core]";
+  private static final String CORE = "CoreIT 1 -";
 
   @TempDir private Path temp;
 
   @Test
   void theStagesRunInOrderWithSeedsFromTheCommit() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, CORE, "AIT 1 - a");
+    SmallRepository repository = new SmallRepository(temp, AREA, CORE, "AIT 1 -");
 
     Ran ran = repository.run(".ci/run");
 
@@ -34,7 +36,7 @@ final class GateTest {
 
   @Test
   void theGateStopsAtTheFirstFailure() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, CORE, "AIT 1 - a", "BIT 1 - b");
+    SmallRepository repository = new SmallRepository(temp, AREA, CORE, "AIT 1 -", "BIT 1 -");
     repository.on("AIT", "exit 1");
     repository.on("BIT", "exit 1");
     assertThat(repository.run(".ci/run selected").exitCode()).isOne();
@@ -50,7 +52,7 @@ final class GateTest {
 
   @Test
   void theGateFailsWithoutEslint() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, CORE);
+    SmallRepository repository = new SmallRepository(temp, AREA, CORE);
     repository.breakProgram("npx");
 
     Ran ran = repository.run(".ci/run lint");
@@ -61,7 +63,7 @@ final class GateTest {
 
   @Test
   void theGateFailsWhenPyflakesRejectsAFile() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, CORE);
+    SmallRepository repository = new SmallRepository(temp, AREA, CORE);
     repository.write("core/client.py", "import os");
     repository.commit();
     assertThat(repository.run(".ci/run lint").exitCode()).isZero();
@@ -75,7 +77,7 @@ final class GateTest {
 
   @Test
   void theGateSaysThatPyflakesIsMissing() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, CORE);
+    SmallRepository repository = new SmallRepository(temp, AREA, CORE);
     // The real PATH may have both programs, so the script's lookup hides them.
     String lookup = "on_path() { [[ $1 != pyflakes3 && $1 != apt-get ]]; }";
 
@@ -86,120 +88,105 @@ final class GateTest {
   }
 
   @Test
-  void theGateNamesSuitesThatWouldEndTooLateOrLackATool() throws Exception {
+  void theGateLeavesOutSuitesThatWouldEndTooLateOrLackATool() throws Exception {
     SmallRepository repository =
-        new SmallRepository(temp, CORE, "LongIT 1500 - a", "ShortIT 1 - a", "ToolIT 1 unknown a");
+        new SmallRepository(temp, AREA, CORE, "LongIT 1500 -", "ShortIT 1 -", "ToolIT 1 unknown");
 
     Ran ran = repository.run(".ci/run selected");
 
     assertThat(ran.exitCode()).isZero();
     assertThat(repository.takeCalls()).containsExactly("ShortIT");
-    assertThat(ran.output()).containsPattern("left to .ci/full: (LongIT ToolIT|ToolIT LongIT)");
+    assertThat(ran.output()).contains("ToolIT is left out");
   }
 
   @Test
-  void aSuiteIsDueWhenItsPathsChangeAndFirstWhenItsTestsDo() throws Exception {
+  void theCommitDecidesTheOrderOfTheSelectedSuites() throws Exception {
+    Stream<String> suites = IntStream.range(0, 12).mapToObj("S%dIT 1 -"::formatted);
     SmallRepository repository =
-        new SmallRepository(
-            temp, "@both = a b", "AIT 1 - a", "BIT 1 - b", "CIT 1 - c,@both", "DIT 1 - d");
-    assertThat(repository.run(".ci/full").exitCode()).isZero();
+        new SmallRepository(temp, Stream.concat(Stream.of(AREA), suites).toArray(String[]::new));
+    repository.run(".ci/run selected");
+    List<String> first = repository.takeCalls();
+
+    repository.run(".ci/run selected");
+    assertThat(repository.takeCalls()).hasSize(12).isEqualTo(first);
+
     repository.commit();
-    assertThat(repository.due()).isEmpty();
-
-    repository.write("a/new", "");
-    assertThat(repository.due()).containsExactlyInAnyOrder("AIT", "CIT");
-
-    repository.write("b/new", "");
-    for (int commits = 0; commits < 4; commits++) {
-      repository.write(SmallRepository.fileOf("DIT"), "change " + commits);
-      repository.commit();
-      assertThat(repository.due()).hasSize(4).startsWith("DIT");
-    }
+    repository.run(".ci/run selected");
+    assertThat(repository.takeCalls()).hasSameElementsAs(first).isNotEqualTo(first);
   }
 
   @Test
-  void aSuiteIsDueIfTheCloneLacksItsCommit() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, "AIT 1 - a");
-    repository.write(".ci/proven", "AIT 0123456789ab\n");
+  void theGateStopsASuiteWhenTheTimeIsUp() throws Exception {
+    SmallRepository repository = new SmallRepository(temp, AREA, "SlowIT 1 -");
+    repository.on("SlowIT", "exec tail -f /dev/null");
+    // Bash takes its clock from SECONDS. A negative estimate lets the suite start that late.
+    repository.run("sed -i 's|seconds \\* 4 / 3|-9999|' .ci/run");
 
-    assertThat(repository.due()).containsExactly("AIT");
+    Ran ran = repository.run("SECONDS=1400 .ci/run selected");
+
+    assertThat(ran.exitCode()).as(ran.output()).isZero();
+    assertThat(ran.output()).contains("SlowIT was stopped, because the time is up");
+  }
+
+  @Test
+  void aSuiteThatIsKilledBeforeTheTimeIsUpFailsTheGate() throws Exception {
+    SmallRepository repository = new SmallRepository(temp, AREA, "KilledIT 1 -");
+    repository.on("KilledIT", "exit 137");
+
+    Ran ran = repository.run(".ci/run selected");
+
+    assertThat(ran.exitCode()).as(ran.output()).isOne();
+    assertThat(ran.output()).contains("KilledIT failed");
+  }
+
+  @Test
+  void theFullRunTakesAreasAndSuitesOrRunsEverything() throws Exception {
+    SmallRepository repository =
+        new SmallRepository(temp, "[a]", "AIT 1 -", "BIT 1 -", "[c]", "CIT 1 -", "DIT 1 -");
+
+    assertThat(repository.run(".ci/full a").exitCode()).isZero();
+    assertThat(repository.takeCalls()).containsExactly("test-compile", "AIT", "BIT");
+
+    assertThat(repository.run(".ci/full a BIT DIT").exitCode()).isZero();
+    assertThat(repository.takeSuites()).containsExactly("AIT", "BIT", "DIT");
+
+    assertThat(repository.run(".ci/full").exitCode()).isZero();
+    assertThat(repository.takeSuites()).containsExactly("AIT", "BIT", "CIT", "DIT");
+  }
+
+  @Test
+  void theListHasTheTimeOfEachArea() throws Exception {
+    SmallRepository repository =
+        new SmallRepository(temp, "[a]", "AIT 50 -", "BIT 40 -", "[c]", "CIT 5 -");
+
+    assertThat(repository.run(".ci/full --list").output()).matches("a +1:30\nc +0:05\n");
   }
 
   @Test
   void theFullRunGoesOnAfterAFailureOrAMissingToolAndThenFails() throws Exception {
     SmallRepository repository =
-        new SmallRepository(temp, "BadIT 1 - a", "GoodIT 1 - a", "ToolIT 1 unknown a");
+        new SmallRepository(temp, AREA, "BadIT 1 -", "ToolIT 1 unknown", "GoodIT 1 -");
     repository.on("BadIT", "exit 1");
 
     Ran ran = repository.run(".ci/full");
 
     assertThat(ran.exitCode()).isOne();
-    assertThat(ran.output()).contains("the tool unknown is missing");
-    assertThat(repository.due()).containsExactlyInAnyOrder("BadIT", "ToolIT");
+    assertThat(ran.output())
+        .contains("the tool unknown is missing", "GoodIT passed", "failed: BadIT ToolIT\n");
   }
 
   @Test
-  void aSuiteThatFailsIsDueAgain() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, "AIT 1 - a");
-    assertThat(repository.run(".ci/full").exitCode()).isZero();
-    repository.on("AIT", "exit 1");
+  void anInterruptedRunEndsItsTests() throws Exception {
+    SmallRepository repository = new SmallRepository(temp, AREA, "AIT 1 -", "BIT 1 -");
 
-    assertThat(repository.run(".ci/full AIT").exitCode()).isOne();
+    repository.interrupt(".ci/full", "AIT");
 
-    assertThat(repository.due()).containsExactly("AIT");
-  }
-
-  @Test
-  void aRunWithOtherOptionsOrUncommittedChangesProvesNothing() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, "AIT 1 - a");
-    assertThat(repository.run(".ci/full AIT -Donly=some").exitCode()).isZero();
-    assertThat(repository.due()).containsExactly("AIT");
-
-    repository.write("a/new", "");
-    repository.on("AIT", "rm ../a/new");
-    assertThat(repository.run(".ci/full").exitCode()).isZero();
-    assertThat(repository.due()).containsExactly("AIT");
-  }
-
-  @Test
-  void anInterruptedRunEndsItsTestsAndKeepsWhatHasPassed() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, "AIT 1 - a", "BIT 1 - a");
-    repository.on("BIT", "tail -f /dev/null & echo waiting; wait");
-    Process full = repository.start("exec .ci/full AIT BIT");
-    assertThat(full.inputReader().lines().anyMatch("waiting"::equals)).isTrue();
-    List<ProcessHandle> children = full.descendants().toList();
-
-    full.toHandle().destroy();
-
-    assertThat(full.waitFor()).isEqualTo(130);
-    assertThat(children).isNotEmpty();
-    // An exited process has no command, even if it has not been reaped.
-    await().until(() -> children.stream().allMatch(child -> child.info().command().isEmpty()));
-    assertThat(repository.due()).containsExactly("BIT");
-  }
-
-  @Test
-  void theGateRefusesAReleaseWhileASuiteIsDue() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, CORE);
-    assertThat(repository.run(".ci/full").exitCode()).isZero();
-    repository.write("core/new", "");
-    repository.commit();
-    assertThat(repository.run(".ci/run lint").exitCode()).isZero();
-
-    repository.write("module/src/test/resources/surface/0.9.0.txt", "flag get -b");
-    repository.commit();
-    Ran refused = repository.run(".ci/run lint");
-    assertThat(refused.exitCode()).isOne();
-    assertThat(refused.output()).contains("Run .ci/full: CoreIT");
-
-    assertThat(repository.run(".ci/full").exitCode()).isZero();
-    repository.write("core/newer", "");
-    assertThat(repository.run(".ci/run lint").exitCode()).isZero();
+    assertThat(repository.takeSuites()).containsExactly("AIT");
   }
 
   @Test
   void anUnknownNameIsRefusedBeforeAnythingRuns() throws Exception {
-    SmallRepository repository = new SmallRepository(temp, CORE);
+    SmallRepository repository = new SmallRepository(temp, AREA, CORE);
 
     assertThat(repository.run(".ci/full CoreIT Typo").exitCode()).isEqualTo(2);
     assertThat(repository.run(".ci/run lint typo").exitCode()).isEqualTo(2);

@@ -1,6 +1,7 @@
 package dev.flotilla.system.build;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import java.io.File;
 import java.io.IOException;
@@ -16,23 +17,26 @@ import java.util.stream.Stream;
 final class SmallRepository {
   record Ran(int exitCode, String output) {}
 
+  private static final List<String> SCRIPTS =
+      List.of("run", "full", "release", "lib/build.sh", "lib/suites.sh", "lib/tools.sh");
+
   private final Path root;
   private final Path machine;
 
-  /** Creates one test class per suite, named after the suite and in a separate directory. */
-  SmallRepository(Path temp, String... suites) throws Exception {
+  /** Takes the lines of {@code .ci/suites}, and creates a test class for each suite. */
+  SmallRepository(Path temp, String... lines) throws Exception {
     root = temp.resolve("repository");
     machine = Files.createDirectories(temp.resolve("machine/bin")).getParent();
-    for (String script : List.of("run", "full", "lib/build.sh", "lib/suites.sh", "lib/tools.sh")) {
+    for (String script : SCRIPTS) {
       write(".ci/" + script, Files.readString(Path.of("../.ci", script)));
       root.resolve(".ci/" + script).toFile().setExecutable(true);
     }
-    write(".ci/suites", String.join("\n", suites) + "\n");
+    write(".ci/suites", String.join("\n", lines) + "\n");
     write(".gitignore", "target/\n");
     write("module/target/test-classpath", "");
-    for (String suite : suites) {
-      if (!suite.startsWith("@")) {
-        write(fileOf(suite.split(" ", 2)[0]), "");
+    for (String line : lines) {
+      if (!line.startsWith("[")) {
+        write("module/src/test/java/tests/" + line.split(" ", 2)[0] + ".java", "");
       }
     }
     program("java", "[ $1 = -version ] && exec echo 'version \"25\"'; for a; do n=${a##*.}; done");
@@ -40,8 +44,7 @@ final class SmallRepository {
     for (String quiet : List.of("javac", "shellcheck", "pyflakes3", "npm", "npx")) {
       program(quiet, "exit 0");
     }
-    String noRelease = "echo surfaces $(git hash-object /dev/null) >.ci/proven";
-    assertThat(run("git init -q && " + noRelease).exitCode()).isZero();
+    assertThat(run("git init -q").exitCode()).isZero();
     commit();
   }
 
@@ -55,10 +58,6 @@ final class SmallRepository {
     program(name, "echo " + name + " rejects \"$@\" >&2; exit 1");
   }
 
-  static String fileOf(String testClass) {
-    return "module/src/test/java/of%s/%s.java".formatted(testClass, testClass);
-  }
-
   void write(String path, String text) throws IOException {
     Files.createDirectories(root.resolve(path).getParent());
     Files.writeString(root.resolve(path), text);
@@ -69,9 +68,11 @@ final class SmallRepository {
     Files.writeString(machine.resolve("on-" + name), commands);
   }
 
-  void commit() throws Exception {
-    Ran ran = run("git add -A && git -c user.name=t -c user.email=t@example.org commit -qm change");
+  /** Commits all changes, if there are any, and returns the new commit's hash. */
+  String commit() throws Exception {
+    Ran ran = run("git add -A && git commit -q --allow-empty -m change && git rev-parse HEAD");
     assertThat(ran.exitCode()).as(ran.output()).isZero();
+    return ran.output().strip();
   }
 
   /** The test classes and goals of Maven that have run since the last call. */
@@ -86,10 +87,25 @@ final class SmallRepository {
     return Files.readString(machine.resolve("maven"));
   }
 
-  List<String> due() throws Exception {
-    Ran ran = run(".ci/full --due");
-    assertThat(ran.exitCode()).as(ran.output()).isZero();
-    return ran.output().lines().toList();
+  /** Like {@link #takeCalls}, but only the test classes. */
+  List<String> takeSuites() throws IOException {
+    return takeCalls().stream().filter(call -> call.endsWith("IT")).toList();
+  }
+
+  /** Runs a script until the suite has begun, sends it SIGTERM, and checks that all of it ends. */
+  void interrupt(String script, String suite) throws Exception {
+    on(suite, "tail -f /dev/null & echo waiting; wait");
+    Process process = start("exec " + script);
+    assertThat(process.inputReader().lines().anyMatch("waiting"::equals)).isTrue();
+    List<ProcessHandle> children = process.descendants().toList();
+
+    process.toHandle().destroy();
+
+    assertThat(process.waitFor()).isEqualTo(130);
+    assertThat(children).isNotEmpty();
+    // An exited process has no command, even if it has not been reaped.
+    await().until(() -> children.stream().allMatch(child -> child.info().command().isEmpty()));
+    on(suite, "");
   }
 
   Ran run(String commands) throws Exception {
@@ -98,12 +114,19 @@ final class SmallRepository {
     return new Ran(process.waitFor(), output);
   }
 
-  Process start(String commands) throws IOException {
+  private Process start(String commands) throws IOException {
     ProcessBuilder builder = new ProcessBuilder("bash", "-c", commands).directory(root.toFile());
     String path = machine.resolve("bin") + File.pathSeparator + System.getenv("PATH");
     builder.environment().keySet().removeIf(name -> name.startsWith("GIT_"));
     builder.environment().put("PATH", path);
     builder.environment().put("JAVA_HOME", machine.toString());
+    builder.environment().put("XDG_STATE_HOME", machine.resolve("state").toString());
+    for (String role : List.of("GIT_AUTHOR", "GIT_COMMITTER")) {
+      builder.environment().put(role + "_NAME", "t");
+      builder.environment().put(role + "_EMAIL", "t@example.org");
+      // A fixed date gives every run the same hashes.
+      builder.environment().put(role + "_DATE", "2020-01-01T00:00:00Z");
+    }
     Stream.of("GIT_CONFIG_GLOBAL", "GIT_CONFIG_SYSTEM")
         .forEach(name -> builder.environment().put(name, "/dev/null"));
     return builder.redirectErrorStream(true).start();

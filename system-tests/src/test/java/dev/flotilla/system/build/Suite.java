@@ -4,62 +4,30 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.stream.Stream;
 
-/** A line of {@code .ci/suites}, with its groups replaced by their members. */
-record Suite(
-    String name,
-    List<String> tools,
-    List<String> paths,
-    List<String> classes,
-    List<String> options) {
-  private static final String EXCLUDED = ":!";
+/** A line of {@code .ci/suites}. The area is empty for a line that precedes all areas. */
+record Suite(String name, String area, List<String> classes, List<String> options) {
+  private static final int FIXED_COLUMNS = 3;
 
   static List<Suite> readAll(Path root) throws IOException {
     List<Suite> suites = new ArrayList<>();
-    Map<String, List<String>> groups = new HashMap<>(Map.of("-", List.of()));
+    String area = "";
     for (String line : Files.readAllLines(root.resolve(".ci/suites"))) {
-      List<String> words = List.of(line.strip().split("\\s+"));
-      if (line.startsWith("@")) {
-        groups.put(words.getFirst(), expand(words.stream().skip(2), groups));
-      } else if (!line.isBlank() && !line.startsWith("#")) {
-        List<String> named = words.stream().skip(4).filter(word -> !word.startsWith("-")).toList();
+      if (line.startsWith("[")) {
+        area = line.substring(1, line.indexOf(']'));
+      } else if (!line.isBlank() && !line.startsWith("#") && !line.startsWith("@")) {
+        List<String> words = List.of(line.strip().split("\\s+"));
+        List<String> rest = words.subList(FIXED_COLUMNS, words.size());
+        List<String> named = rest.stream().filter(word -> !word.startsWith("-")).toList();
         suites.add(
             new Suite(
                 words.getFirst(),
-                expand(Stream.of(words.get(2).split(",")), groups),
-                expand(Stream.of(words.get(3).split(",")), groups),
+                area,
                 named.isEmpty() ? List.of(words.getFirst()) : named,
-                words.stream().skip(4).filter(word -> word.startsWith("-")).toList()));
+                rest.stream().filter(word -> word.startsWith("-")).toList()));
       }
     }
     return suites;
-  }
-
-  private static List<String> expand(Stream<String> words, Map<String, List<String>> groups) {
-    return words.flatMap(word -> groups.getOrDefault(word, List.of(word)).stream()).toList();
-  }
-
-  /**
-   * Returns whether the suite's paths cover a file or a whole directory. As in git, an exclusion
-   * always wins.
-   */
-  boolean watches(String path) {
-    String excluded = EXCLUDED + path;
-    return paths.stream().anyMatch(listed -> contains(listed, path))
-        && paths.stream().noneMatch(listed -> contains(listed, excluded));
-  }
-
-  /** Returns all files and directories that the suite lists, including the excluded ones. */
-  Stream<String> namedPaths() {
-    return paths.stream().map(path -> path.replace(EXCLUDED, ""));
-  }
-
-  static boolean contains(String folder, String path) {
-    return path.startsWith(folder)
-        && (path.length() == folder.length() || path.charAt(folder.length()) == '/');
   }
 }

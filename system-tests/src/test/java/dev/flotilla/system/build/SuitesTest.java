@@ -5,8 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.Map;
-import java.util.TreeMap;
 import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
@@ -19,8 +17,6 @@ import org.junit.jupiter.api.Test;
 final class SuitesTest {
   private static final Path ROOT = Path.of("..");
   private static final Pattern SLOW = Pattern.compile("^ *@Tag\\(\"slow\"\\)", Pattern.MULTILINE);
-  private static final String STYLESHEET =
-      "load-balancer/src/main/resources/dev/flotilla/balancer/dashboard/style.css";
 
   private static List<Suite> suites;
   private static Sources sources;
@@ -53,72 +49,18 @@ final class SuitesTest {
     assertThat(suites.stream().map(Suite::name)).doesNotHaveDuplicates();
   }
 
-  /** A path that no longer exists never changes, so it would never trigger its suites. */
   @Test
-  void everyPathExists() {
-    assertThat(suites.stream().flatMap(Suite::namedPaths).distinct())
-        .isNotEmpty()
-        .allSatisfy(path -> assertThat(ROOT.resolve(path)).exists());
+  void everySuiteHasAnAreaThatContributingDescribes() {
+    String page = sources.read("CONTRIBUTING.md");
+    assertThat(suites.stream().map(Suite::area).distinct())
+        .allSatisfy(area -> assertThat(page).contains("\n| `" + area + "` |"));
   }
 
+  /** {@code .ci/full} takes both kinds of names. */
   @Test
-  void aSuiteIsDueWhenAnythingThatItUsesChanges() {
-    StringBuilder advice = new StringBuilder();
-    StringBuilder reasons = new StringBuilder();
-    for (Suite suite : suites) {
-      Map<String, String> lacking = lackingPaths(suite);
-      if (!lacking.isEmpty()) {
-        String paths = String.join(",", lacking.keySet());
-        advice.append("  to %s add ,%s\n".formatted(suite.name(), paths));
-        lacking.values().forEach(why -> reasons.append("  %s: %s\n".formatted(suite.name(), why)));
-      }
-    }
-    assertThat(advice)
-        .withFailMessage(
-            "In the paths of .ci/suites (a group that has them will do too):\n%sbecause\n%s",
-            advice, reasons)
-        .isEmpty();
-  }
-
-  /** The paths to add, each with a reason. */
-  private static Map<String, String> lackingPaths(Suite suite) {
-    List<String> own =
-        sources.tests().filter(file -> suite.classes().contains(className(file))).toList();
-    Map<String, String> lacking = new TreeMap<>();
-    sources
-        .usedBy(own)
-        .forEach((path, user) -> {
-          if (!suite.watches(path)
-              && own.stream().noneMatch(file -> Suite.contains(folderOf(file), path))) {
-            lacking.putIfAbsent(pathToList(path), className(user) + " uses " + path);
-          }
-        });
-    for (String path : List.of("pom.xml", ".mvn", ".ci/lib")) {
-      if (!suite.watches(path)) {
-        lacking.put("@build", "every suite is built and run with " + path);
-      }
-    }
-    return lacking;
-  }
-
-  /** Production code is listed by module, and test helpers by package. */
-  private static String pathToList(String path) {
-    if (path.contains("/src/test/java/") && path.endsWith(".java")) {
-      return folderOf(path);
-    }
-    return path.replaceFirst("(/src/(main|fixtures))/java/.*", "$1");
-  }
-
-  @Test
-  void aStylesheetMakesOnlySuitesWithABrowserDue() {
-    assertThat(ROOT.resolve(STYLESHEET)).exists();
-    assertThat(suites.stream().filter(suite -> suite.watches(STYLESHEET)).map(Suite::name))
-        .as("suites with @dashboard, or with all of load-balancer where @balancer would do")
-        .containsExactlyElementsOf(
-            suites.stream()
-                .filter(suite -> suite.tools().contains("browser"))
-                .map(Suite::name)
-                .toList());
+  void noSuiteHasTheNameOfAnArea() {
+    assertThat(suites.stream().map(Suite::name))
+        .doesNotContainAnyElementsOf(suites.stream().map(Suite::area).toList());
   }
 
   @Test
@@ -139,9 +81,5 @@ final class SuitesTest {
 
   private static String className(String file) {
     return file.substring(file.lastIndexOf('/') + 1).replace(".java", "");
-  }
-
-  private static String folderOf(String file) {
-    return file.substring(0, file.lastIndexOf('/'));
   }
 }
