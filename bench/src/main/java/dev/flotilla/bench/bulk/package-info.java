@@ -1,7 +1,4 @@
-/**
- * Bulk loading and verification for benchmarks: writes millions of keys to Flotilla, and reads them
- * back.
- */
+/** Bulk loading for benchmarks: writes millions of keys to Flotilla. */
 @NullMarked
 package dev.flotilla.bench.bulk;
 

@@ -5,12 +5,9 @@ package dev.flotilla.bench.report;
  * configurations, and becomes one table of the report, headed by its title. The constants' names
  * appear in stored results and must not change.
  *
- * <p>In the names, {@code STREAM} is the Java client's native gRPC stream, {@code FORMS} are HTTP
- * form posts, {@code MOVE} is a slot migration, {@code SIZE} compares data set sizes, {@code COST}
- * is CPU time per request, {@code COMPARED} is the comparison with other databases, {@code AGING}
- * compares a heavily used list with a new one, {@code WATCHED} means under monitoring, {@code
- * SPEED_UP} is the warm-up of a new cluster, and {@code BEYOND} means a data set larger than
- * memory.
+ * <p>In the names, {@code STREAM} is the Java client's native gRPC stream, {@code SIZE} compares
+ * data set sizes, {@code COST} is CPU time per request, {@code AGING} compares a heavily used list
+ * with a new one, and {@code BEYOND} means a data set larger than memory.
  */
 public enum Experiment {
   SIZE_WRITES("random writes"),
@@ -37,18 +34,6 @@ public enum Experiment {
   FIRST_SECONDS("writes, HTTP, first ten seconds after a start"),
   SET_COST("SET, form posts"),
   GET_COST("GET, form posts"),
-  COMPARED_WRITES("writes"),
-  COMPARED_READS("linearizable reads"),
-  /** Measures how throughput grows when groups are added together with new nodes. */
-  SCALING("writes, with a CPU limit per node"),
-  TRANSFERS("writes at a fixed rate, with leadership transfers"),
-  WATCHED_FORMS("form posts to a monitored cluster"),
-  WATCHED_STREAM("writes over the native stream to a monitored cluster"),
-  MOVES("requests while a group is added"),
-  MOVES_BACK("keys that move back without load"),
-  EMPTY_START("the start of an empty cluster"),
-  COPIES("keys that a command copies"),
-  ARCHIVING("writes while the log is archived"),
   TXN_WRITES("writes, alone and two in a transaction"),
   TXN_LATENCY("writes, alone and two in a transaction, one at a time"),
   TXN_READS("reads, alone and two in a snapshot"),
@@ -66,13 +51,6 @@ public enum Experiment {
   /** Measures the CPU cost of clients that wait in BLPOP or XREADGROUP. */
   REDIS_BLOCKED("an idle cluster"),
   REDIS_FAILOVER("writes during a failover"),
-  SPEED_UP("form writes to a new cluster"),
-  SMALL_WRITES("small writes at a low rate"),
-  IDLE("seconds without a request"),
-  MOVE_WRITES("form writes around the addition of a group"),
-  IDLE_MOVES("keys that are moved or backed up without load"),
-  BACKUP_WRITES("form writes during a backup"),
-  EXPORTS("keys that are exported or backed up without load"),
   BEYOND_LOADING("keys that are loaded or restored"),
   /** Measures requests during a backup, a node replacement and the addition of a group. */
   BEYOND_MAINTENANCE("requests at a fixed rate");

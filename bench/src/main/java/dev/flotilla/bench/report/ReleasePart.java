@@ -20,20 +20,7 @@ public enum ReleasePart {
 
   /** Measures random reads and writes of ten times more data than a node has memory. */
   BEYOND(
-      "Data beyond memory", "beyond --only compare --warmup 40 --rounds 3 --seconds 12", "beyond"),
-  /**
-   * Measures how write throughput grows with the number of groups. This needs many cores. With few,
-   * the JIT compilers use up the nodes' CPU limits.
-   */
-  SCALE(
-      "Groups on dedicated nodes",
-      "growth --only scale --warmup 120 --rounds 3 --seconds 5",
-      "growth/scale"),
-  /** Measures startup, light load, many groups, slot migrations ("moves") and backups. */
-  GROWTH(
-      "Moves, backups, many groups and light load",
-      "growth --only start,light,idle,groups,move,backup,archive,export --keys 300000 --warmup 75 --seconds 4",
-      "growth/start-light-idle-groups-move-backup-archive-export");
+      "Data beyond memory", "beyond --only compare --warmup 40 --rounds 3 --seconds 12", "beyond");
 
   final String heading;
   private final String arguments;
@@ -47,14 +34,6 @@ public enum ReleasePart {
     this.heading = heading;
     this.arguments = arguments;
     this.directory = directory;
-  }
-
-  /**
-   * Returns whether this benchmark runs without being named explicitly, which is the case if the
-   * README quotes its results.
-   */
-  public boolean isDefault() {
-    return this != SCALE && this != GROWTH;
   }
 
   /** Returns the arguments to pass to {@code bench/run}. */

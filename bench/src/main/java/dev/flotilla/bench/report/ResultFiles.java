@@ -71,10 +71,6 @@ public record ResultFiles(Path root) {
     store(run, fileOf(part));
   }
 
-  public void delete(ReleasePart part) throws IOException {
-    Files.deleteIfExists(fileOf(part));
-  }
-
   /** Regenerates all pages from the stored results. */
   public void render() throws IOException {
     for (Map.Entry<Path, String> page : renderedPages().entrySet()) {

@@ -211,11 +211,7 @@ public final class SampleTables {
         .toList();
   }
 
-  /**
-   * Formats an experiment-specific metric as its median, with the range if the metric is the
-   * experiment's main result. The main results are the warm-up time and the CPU load that {@code
-   * bench/run growth} measures.
-   */
+  /** Formats an experiment-specific metric as its median. */
   private static String detail(List<Sample> samples, String name) {
     ToDoubleFunction<Sample> metric = sample -> sample.detail(name);
     Spread spread = Spread.of(samples, metric);
@@ -223,9 +219,7 @@ public final class SampleTables {
         && samples.stream().allMatch(each -> each.details().containsKey(name))) {
       return "0";
     }
-    boolean isResult =
-        name.equals(GrowthTrial.SECONDS_TO_FULL_SPEED) || name.equals(GrowthTrial.CPU_PERCENT);
-    return isResult && spread.median() > 0 ? spread.text() : median(samples, metric);
+    return median(samples, metric);
   }
 
   private static String median(List<Sample> samples, ToDoubleFunction<Sample> metric) {

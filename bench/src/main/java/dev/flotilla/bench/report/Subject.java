@@ -8,8 +8,6 @@ public enum Subject {
   FLOTILLA("Flotilla"),
   ETCD("etcd"),
   RHEAKV("RheaKV"),
-  RATIS("Ratis"),
-  REDIS("Redis"),
   VALKEY("Valkey"),
   KVROCKS("Kvrocks"),
   MONGODB("MongoDB"),

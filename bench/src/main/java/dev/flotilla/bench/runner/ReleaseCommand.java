@@ -39,7 +39,7 @@ final class ReleaseCommand implements Callable<Integer> {
       split = ",",
       paramLabel = "PART",
       description =
-          "Reruns these parts, and keeps the results of the others: ${COMPLETION-CANDIDATES}. The last two do not run by default.")
+          "Reruns these parts, and keeps the results of the others: ${COMPLETION-CANDIDATES}.")
   private List<ReleasePart> only = List.of();
 
   @Option(names = "--render", description = "Only writes the pages from the stored results.")
@@ -88,11 +88,6 @@ final class ReleaseCommand implements Callable<Integer> {
     }
     List<String> failed = new ArrayList<>();
     for (ReleasePart part : only.isEmpty() ? List.of(ReleasePart.values()) : only) {
-      if (only.isEmpty() && !part.isDefault()) {
-        docs.delete(part); // The stored results would be from an earlier commit.
-        docs.render();
-        continue;
-      }
       Path results =
           root.resolve("bench/target/results").resolve(part.directory).resolve("results.jsonl");
       Files.deleteIfExists(results);

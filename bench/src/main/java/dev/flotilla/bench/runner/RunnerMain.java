@@ -1,16 +1,8 @@
 package dev.flotilla.bench.runner;
 
 import dev.flotilla.bench.beyond.BeyondBenchmark;
-import dev.flotilla.bench.compare.CompareBenchmark;
-import dev.flotilla.bench.growth.GrowthBenchmark;
-import dev.flotilla.bench.large.LargeBenchmark;
-import dev.flotilla.bench.moves.MovesBenchmark;
 import dev.flotilla.bench.redis.MigrationBenchmark;
 import dev.flotilla.bench.redis.RedisBenchmark;
-import dev.flotilla.bench.scenarios.BackupBenchmark;
-import dev.flotilla.bench.scenarios.MonitoringBenchmark;
-import dev.flotilla.bench.scenarios.ScaleBenchmark;
-import dev.flotilla.bench.scenarios.TransferBenchmark;
 import dev.flotilla.bench.targets.TargetsBenchmark;
 import dev.flotilla.bench.testbed.BenchWorkspace;
 import dev.flotilla.bench.transactions.TransactionsBenchmark;
@@ -41,23 +33,11 @@ public final class RunnerMain {
   }
 
   static CommandLine commandLine(BenchWorkspace workspace) {
-    // Without a subcommand, the performance targets are measured. "Large" measures one large group,
-    // "beyond" a data set larger than memory, "compare" similar databases, "moves" slot migration,
-    // "growth" background work and scalability, "scale" throughput by number of groups, "transfer"
-    // leadership transfers, and "migration" data import from Redis. "Release" runs the benchmarks
-    // that the README quotes.
+    // Without a subcommand, the performance targets are measured.
     return new CommandLine(new TargetsBenchmark(workspace))
         .addSubcommand(
             new ReleaseCommand(workspace.root(), ReleaseCommand.scriptRunner(workspace.root())))
-        .addSubcommand(new LargeBenchmark(workspace))
         .addSubcommand(new BeyondBenchmark(workspace))
-        .addSubcommand(new CompareBenchmark(workspace))
-        .addSubcommand(new MovesBenchmark(workspace))
-        .addSubcommand(new GrowthBenchmark(workspace))
-        .addSubcommand(new ScaleBenchmark(workspace))
-        .addSubcommand(new TransferBenchmark(workspace))
-        .addSubcommand(new MonitoringBenchmark(workspace))
-        .addSubcommand(new BackupBenchmark(workspace))
         .addSubcommand(new TransactionsBenchmark(workspace))
         .addSubcommand(new RedisBenchmark(workspace))
         .addSubcommand(new MigrationBenchmark(workspace))

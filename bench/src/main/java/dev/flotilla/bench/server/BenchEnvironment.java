@@ -43,7 +43,7 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
 
   /**
    * Returns the JVM command for another system's server. The command selects G1, which gives RheaKV
-   * and Ratis more throughput than the serial and parallel collectors.
+   * more throughput than the serial and parallel collectors.
    */
   public List<String> serverJvm(String classPath) {
     return jvm(SERVER_HEAP, classPath, "-XX:+UseTransparentHugePages", "-XX:+UseG1GC");
@@ -117,7 +117,7 @@ public record BenchEnvironment(Path root, Path checkout, int basePort) {
         }
       }
     }
-    throw new IOException("bench/compare/" + name + " is not built; bench/compare/run builds it");
+    throw new IOException("bench/compare/" + name + " is not built; bench/run builds it");
   }
 
   /** Returns the Maven build directory of a separately built system. */

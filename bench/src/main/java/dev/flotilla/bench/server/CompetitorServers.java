@@ -103,43 +103,6 @@ public abstract sealed class CompetitorServers implements ServerStarter {
     }
   }
 
-  /**
-   * A single Redis server without replicas, which syncs its append-only file before it replies.
-   * Snapshots are off, because that file already holds all data.
-   */
-  public static final class Redis extends CompetitorServers {
-    public Redis() {
-      super(1, 200);
-    }
-
-    @Override
-    public String version(BenchEnvironment environment) throws IOException, InterruptedException {
-      // The output looks like "Redis server v=7.0.15 sha=...".
-      return Loopback.firstOutputLine("redis-server", "redis-server", "--version")
-          .replaceAll(".*\\bv=(\\S+).*", "$1");
-    }
-
-    @Override
-    List<String> command(
-        BenchEnvironment environment, int index, String directory, List<String> addresses) {
-      String port = addresses.getFirst().substring(Loopback.HOST.length() + 1);
-      return List.of(
-          "redis-server",
-          "--bind",
-          Loopback.HOST,
-          "--port",
-          port,
-          "--appendonly",
-          "yes",
-          "--appendfsync",
-          "always",
-          "--save",
-          "",
-          "--daemonize",
-          "no");
-    }
-  }
-
   /** Three servers of a Java system that has its own build under {@code bench/compare}. */
   public static final class Java extends CompetitorServers {
     public static final Java RHEAKV =

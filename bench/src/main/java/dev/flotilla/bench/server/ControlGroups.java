@@ -7,17 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/**
- * Limits the memory or CPU time of processes with Linux cgroups (v1 or v2), as a container does.
- */
+/** Limits the memory of processes with Linux cgroups (v1 or v2), as a container does. */
 public final class ControlGroups implements AutoCloseable {
   private static final Path MOUNT = Path.of("/sys/fs/cgroup");
-
-  /**
-   * The CPU quota period, which is short so that a throttled process waits for only a few
-   * milliseconds.
-   */
-  private static final int PERIOD_MICROS = 20_000;
 
   private static final AtomicInteger SEQUENCE = new AtomicInteger();
 
@@ -49,24 +41,6 @@ public final class ControlGroups implements AutoCloseable {
                 cgroup.resolve("cgroup.procs").toString()));
     confined.addAll(command);
     return confined;
-  }
-
-  /**
-   * Creates a cgroup that is limited to a percentage of one core, and moves the running processes
-   * into it.
-   */
-  public void limitCpu(int percent, long... pids) throws IOException {
-    Path cgroup = create("cpu");
-    int quota = PERIOD_MICROS * percent / 100;
-    if (isVersion2) {
-      Files.writeString(cgroup.resolve("cpu.max"), quota + " " + PERIOD_MICROS);
-    } else {
-      Files.writeString(cgroup.resolve("cpu.cfs_period_us"), Integer.toString(PERIOD_MICROS));
-      Files.writeString(cgroup.resolve("cpu.cfs_quota_us"), Integer.toString(quota));
-    }
-    for (long pid : pids) {
-      Files.writeString(cgroup.resolve("cgroup.procs"), Long.toString(pid));
-    }
   }
 
   private synchronized Path create(String controller) throws IOException {

@@ -7,7 +7,6 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.concurrent.Future;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 import tools.jackson.databind.node.MissingNode;
@@ -55,11 +54,6 @@ public final class LocalHttp {
             .method(method, HttpRequest.BodyPublishers.ofString(json))
             .build(),
         body);
-  }
-
-  /** Reads and discards a streaming response until the returned future is cancelled. */
-  public static Future<?> drainStream(String address, String path) {
-    return CLIENT.sendAsync(request(address, path).build(), HttpResponse.BodyHandlers.discarding());
   }
 
   private static HttpRequest.Builder request(String address, String path) {

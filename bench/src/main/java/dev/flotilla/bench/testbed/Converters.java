@@ -2,7 +2,6 @@ package dev.flotilla.bench.testbed;
 
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
-import dev.flotilla.text.Sizes;
 import java.util.function.Supplier;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
@@ -31,14 +30,6 @@ public final class Converters {
         throw new TypeConversionException("expected more than 0 seconds");
       }
       return seconds;
-    }
-  }
-
-  /** Converts a size below 2 GiB to bytes. */
-  public static final class Bytes implements ITypeConverter<Integer> {
-    @Override
-    public Integer convert(String text) {
-      return parse(() -> Math.toIntExact(Sizes.parse(text)));
     }
   }
 

@@ -1,6 +1,5 @@
 package dev.flotilla.bench.testbed;
 
-import dev.flotilla.bench.client.FlotillaDrivers;
 import dev.flotilla.bench.client.LoadClient;
 import dev.flotilla.bench.client.LocalLoadClient;
 import dev.flotilla.bench.server.BenchEnvironment;
@@ -166,24 +165,6 @@ public final class Testbed implements AutoCloseable {
     return LoadClient.forProcess(system.processes.startPiped("client", command));
   }
 
-  /**
-   * Starts a load generator process that only writes to Flotilla, and therefore preloads no keys.
-   */
-  public LoadClient startWriteClient(Deployment flotilla, int valueBytes) throws IOException {
-    ServerStarter.Servers servers = flotilla.servers;
-    // A driver is the load generator's client for one kind of database.
-    String drivers = FlotillaDrivers.class.getName();
-    LocalLoadClient.Config config =
-        new LocalLoadClient.Config(
-            drivers,
-            servers.cluster(),
-            servers.addresses(),
-            Scale.KEYS,
-            valueBytes,
-            /* loadsKeys= */ false);
-    return startClient(flotilla, environment.flotillaClassPath(), config);
-  }
-
   /** Returns a new process set with an empty working directory. */
   public synchronized Processes newProcesses(String name) throws IOException {
     if (closed) {
@@ -207,15 +188,6 @@ public final class Testbed implements AutoCloseable {
     if (started.isEmpty()) {
       cgroups.close();
     }
-  }
-
-  /** Kills all systems and other processes, and deletes their data. */
-  public void discardAll() throws IOException {
-    running.clear();
-    for (Processes processes : started) {
-      discard(processes);
-    }
-    cgroups.close();
   }
 
   /** Kills the processes and deletes their directory. A graceful stop would only cost time. */

@@ -222,13 +222,6 @@ public final class TrialRunner {
         : sample;
   }
 
-  /** Measures and stores work that cannot be repeated, after yielding to the other builds. */
-  public void measureOneOff(Experiment experiment, Candidate candidate)
-      throws IOException, InterruptedException {
-    handover.yieldToOtherBuilds();
-    add(List.of(runTrialWhenQuiet(experiment, 1, 0, candidate)));
-  }
-
   private Sample runTrialWhenQuiet(
       Experiment experiment, int round, int seconds, Candidate candidate)
       throws IOException, InterruptedException {

@@ -41,22 +41,10 @@ final class BulkLoadTest {
   }
 
   @Test
-  void aListMustHaveEachKeyExactlyOnce() throws IOException {
-    check(2, 0, 1);
-    assertThatThrownBy(() -> check(0, 2)).hasMessage("bench-0000001 is not listed");
-    assertThatThrownBy(() -> check(0, 1, 1)).hasMessageContaining("bench-0000001 is listed twice");
-    assertThatThrownBy(() -> check(0, 1, 2, 3)).hasMessageContaining("never written");
-  }
-
-  @Test
   void aValueFollowsFromItsKeyAlone() {
     assertThat(KEYS.value(7))
         .hasSize(100)
         .isEqualTo(new BulkKeys(100).value(7))
         .isNotEqualTo(KEYS.value(8));
-  }
-
-  private static void check(int... listed) throws IOException {
-    BulkReader.checkList(KEYS, IntStream.of(listed).mapToObj(KEYS::key).iterator(), 3);
   }
 }

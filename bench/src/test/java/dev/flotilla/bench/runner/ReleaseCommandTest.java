@@ -58,20 +58,6 @@ final class ReleaseCommandTest {
         .containsSubsequence("## The Redis port", "`former`", "## Transactions", "`latest`");
   }
 
-  @Test
-  void aWholeRunLeavesNoFiguresOfAPartThatItSkips() throws IOException {
-    ResultFiles manual = new ResultFiles(Path.of("..")).copyTo(root);
-    manual.store(ReleasePart.GROWTH, resultsOf("former"));
-    manual.render();
-    assertThat(manual.page()).content().contains("`former`");
-
-    new CommandLine(new ReleaseCommand(root, _ -> ExitCode.SOFTWARE))
-        .setErr(new PrintWriter(new StringWriter()))
-        .execute();
-
-    assertThat(manual.page()).content().doesNotContain("`former`");
-  }
-
   private static StoredRun resultsOf(String commit) {
     return new StoredRun(
         new StoredRun.Conditions(commit, "2026-01-02", "2 cores", "a JVM", "1GiB", Map.of()),

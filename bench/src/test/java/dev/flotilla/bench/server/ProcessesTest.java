@@ -79,17 +79,17 @@ final class ProcessesTest {
   @Test
   void aSystemThatIsNotBuiltIsMissingWithAWord() {
     BenchEnvironment environment = new BenchEnvironment(folder, folder, 28_080);
-    ServerStarter system = new CompetitorServers.Java("ratis", "Main", "ratis-server", 0);
+    ServerStarter system = new CompetitorServers.Java("rival", "Main", "rival-server", 0);
     assertThatThrownBy(() -> system.version(environment))
-        .hasMessageContaining("bench/compare/ratis is not built");
+        .hasMessageContaining("bench/compare/rival is not built");
   }
 
   @Test
   void aSystemsVersionIsThatOfItsJar() throws IOException {
-    Path jars = Files.createDirectories(folder.resolve("bench/compare/ratis/target/lib"));
-    Files.writeString(jars.resolve("ratis-server-api-9.9.jar"), "");
-    Files.writeString(jars.resolve("ratis-server-3.2.2.jar"), "");
+    Path jars = Files.createDirectories(folder.resolve("bench/compare/rival/target/lib"));
+    Files.writeString(jars.resolve("rival-server-api-9.9.jar"), "");
+    Files.writeString(jars.resolve("rival-server-3.2.2.jar"), "");
     BenchEnvironment environment = new BenchEnvironment(folder, folder, 28_080);
-    assertThat(environment.versionOf("ratis", "ratis-server")).isEqualTo("3.2.2");
+    assertThat(environment.versionOf("rival", "rival-server")).isEqualTo("3.2.2");
   }
 }

@@ -1,2 +1,0 @@
-/** Benchmark server and client for Apache Ratis, with a map as the state machine. */
-package dev.flotilla.bench.compare.ratis;
