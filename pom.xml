@@ -19,16 +19,19 @@
   </licenses>
 
   <modules>
+    <module>proto/kv</module>
+    <module>proto/cluster</module>
+    <module>proto/etcd</module>
     <module>proto</module>
     <module>client</module>
     <module>client/bundle</module>
     <module>client/spring-boot-starter</module>
     <module>raft-node</module>
     <module>kv-fsm</module>
+    <module>redis</module>
     <module>control</module>
     <module>backup</module>
     <module>backup-plugins</module>
-    <module>redis</module>
     <module>transfer</module>
     <module>load-balancer</module>
     <module>server</module>
@@ -148,6 +151,21 @@
   <dependencyManagement>
     <dependencies>
       <!-- This project's own modules. -->
+      <dependency>
+        <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-proto-kv</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-proto-cluster</artifactId>
+        <version>${project.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>dev.flotilla</groupId>
+        <artifactId>flotilla-proto-etcd</artifactId>
+        <version>${project.version}</version>
+      </dependency>
       <dependency>
         <groupId>dev.flotilla</groupId>
         <artifactId>flotilla-proto</artifactId>
@@ -556,6 +574,12 @@
           <version>${protobuf-maven-plugin.version}</version>
           <configuration>
             <protocVersion>${protobuf.version}</protocVersion>
+            <!-- All .proto files are in one folder and import only each other. Each module selects its part. -->
+            <sourceDirectories>
+              <sourceDirectory>${maven.multiModuleProjectDirectory}/proto/src/main/protobuf</sourceDirectory>
+            </sourceDirectories>
+            <ignoreProjectDependencies>true</ignoreProjectDependencies>
+            <outputDirectory>${project.build.directory}/generated-sources/messages</outputDirectory>
             <binaryMavenPlugins>
               <binaryMavenPlugin>
                 <groupId>io.grpc</groupId>

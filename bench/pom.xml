@@ -20,6 +20,10 @@
       <artifactId>flotilla-client-core</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-proto-etcd</artifactId>
+    </dependency>
+    <dependency>
       <groupId>org.hdrhistogram</groupId>
       <artifactId>HdrHistogram</artifactId>
     </dependency>

@@ -23,6 +23,10 @@
       <groupId>dev.flotilla</groupId>
       <artifactId>flotilla-redis</artifactId>
     </dependency>
+    <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-proto-etcd</artifactId>
+    </dependency>
     <!-- Spring Boot runs the web application, on the balancer's own connections. -->
     <dependency>
       <groupId>org.springframework.boot</groupId>

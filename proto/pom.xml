@@ -19,20 +19,14 @@
   </properties>
 
   <dependencies>
-    <!-- The runtime of the generated messages. -->
+    <!-- Most of the generated code is in the modules kv, cluster and etcd of this folder, which compile in parallel. -->
     <dependency>
-      <groupId>com.google.protobuf</groupId>
-      <artifactId>protobuf-java</artifactId>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-proto-kv</artifactId>
     </dependency>
-    <!-- The runtime of the generated services. -->
     <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-stub</artifactId>
-    </dependency>
-    <!-- Marshals generated messages for gRPC. -->
-    <dependency>
-      <groupId>io.grpc</groupId>
-      <artifactId>grpc-protobuf</artifactId>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-proto-cluster</artifactId>
     </dependency>
     <!-- The transport over plain Netty, whose event loops all servers and channels of a process share. -->
     <dependency>
@@ -75,6 +69,12 @@
       <plugin>
         <groupId>io.github.ascopes</groupId>
         <artifactId>protobuf-maven-plugin</artifactId>
+        <configuration>
+          <!-- These import from both kv and cluster. -->
+          <includes>
+            <include>flotilla/{exchange,recovery}/**</include>
+          </includes>
+        </configuration>
       </plugin>
     </plugins>
   </build>

@@ -29,12 +29,6 @@
       <groupId>com.dynatrace.hash4j</groupId>
       <artifactId>hash4j</artifactId>
     </dependency>
-    <!-- The tests run against real state machines. -->
-    <dependency>
-      <groupId>dev.flotilla</groupId>
-      <artifactId>flotilla-kv-fsm</artifactId>
-      <scope>test</scope>
-    </dependency>
     <!-- Logback prints the log lines of tests. -->
     <dependency>
       <groupId>ch.qos.logback</groupId>
@@ -47,4 +41,24 @@
     <!-- The simulated disk. -->
     <test.fixtures>${project.basedir}/../simulation/disk/src/main/java</test.fixtures>
   </properties>
+
+  <profiles>
+    <!-- Maven also waits for the dependencies of tests, which would delay the first start. -->
+    <profile>
+      <id>checks</id>
+      <activation>
+        <property>
+          <name>!quick</name>
+        </property>
+      </activation>
+      <dependencies>
+        <!-- The tests run against real state machines. -->
+        <dependency>
+          <groupId>dev.flotilla</groupId>
+          <artifactId>flotilla-kv-fsm</artifactId>
+          <scope>test</scope>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>

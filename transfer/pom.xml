@@ -20,6 +20,10 @@
       <artifactId>flotilla-redis</artifactId>
     </dependency>
     <dependency>
+      <groupId>dev.flotilla</groupId>
+      <artifactId>flotilla-proto-etcd</artifactId>
+    </dependency>
+    <dependency>
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
