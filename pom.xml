@@ -607,7 +607,7 @@
             <java>
               <includes>
                 <include>src/*/java/**/*.java</include>
-                <include>.mvn/*.java</include>
+                <include>.mvn/**/*.java</include>
                 <include>testing/src/main/java/**/*.java</include>
                 <include>disk/src/main/java/**/*.java</include>
                 <include>history/src/main/java/**/*.java</include>
@@ -652,6 +652,25 @@
       <build>
         <directory>${project.basedir}/target/quick</directory>
       </build>
+    </profile>
+
+    <!-- The flotilla script has compared this module's checksums, and leaves them only if its classes are up to date. -->
+    <profile>
+      <id>up-to-date</id>
+      <activation>
+        <property>
+          <name>quick</name>
+          <value>incremental</value>
+        </property>
+        <file>
+          <exists>${basedir}/target/quick/checksums</exists>
+        </file>
+      </activation>
+      <properties>
+        <protobuf.skip>true</protobuf.skip>
+        <maven.resources.skip>true</maven.resources.skip>
+        <maven.main.skip>true</maven.main.skip>
+      </properties>
     </profile>
 
     <!-- What -Dquick leaves out: the tests and their libraries. -->
@@ -711,13 +730,14 @@
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-toolchains-plugin</artifactId>
           </plugin>
-          <!-- A program's class path is its whole folder, so the jars of an earlier version must not stay there. -->
+          <!-- A program's class path is its whole folder, so the jars of an earlier build must not stay there.
+               The program's own jar keeps its time, so that the start caches stay valid. -->
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-clean-plugin</artifactId>
             <executions>
               <execution>
-                <id>other-versions</id>
+                <id>earlier-jars</id>
                 <phase>process-classes</phase>
                 <goals>
                   <goal>clean</goal>
@@ -727,11 +747,8 @@
                   <filesets>
                     <fileset>
                       <directory>${project.build.directory}/flotilla/lib</directory>
-                      <includes>
-                        <include>flotilla-*.jar</include>
-                      </includes>
                       <excludes>
-                        <exclude>*-${project.version}.jar</exclude>
+                        <exclude>${project.build.finalName}.jar</exclude>
                       </excludes>
                     </fileset>
                   </filesets>
