@@ -6,6 +6,8 @@ import dev.flotilla.backup.write.Pruner;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.proto.client.v1.ClusterLayout;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.raft.core.RaftCore;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.redis.engine.RedisEngine;
@@ -208,6 +210,8 @@ final class DeterminismTest {
               Pruner.class,
               RedisEngine.class,
               Slots.class,
+              Command.class,
+              ClusterLayout.class,
               Simulation.class)) {
         all.putAll(ClassFiles.besides(anchor));
       }

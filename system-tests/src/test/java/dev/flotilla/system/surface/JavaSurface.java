@@ -62,9 +62,8 @@ final class JavaSurface {
     for (String name : ARGUMENTS) {
       surface.describe(load(name));
     }
-    Class<?> anyMessage = load("dev.flotilla.proto.kv.v1.Command");
     for (String proto : PROTOS) {
-      for (Class<?> type : classesIn(anyMessage, "dev.flotilla.proto." + proto + ".v1")) {
+      for (Class<?> type : generatedIn("dev.flotilla.proto." + proto + ".v1")) {
         for (Method method : type.getDeclaredMethods()) {
           if (method.getReturnType() == Descriptors.FileDescriptor.class
               && Modifier.isPublic(type.getModifiers())) {
@@ -74,6 +73,15 @@ final class JavaSurface {
       }
     }
     return surface.lines;
+  }
+
+  /** Searches each module that has generated classes. */
+  private static List<Class<?>> generatedIn(String packageName) throws Exception {
+    List<Class<?>> classes = new ArrayList<>();
+    for (String member : List.of("kv.v1.Command", "client.v1.ClusterLayout", "exchange.v1.Call")) {
+      classes.addAll(classesIn(load("dev.flotilla.proto." + member), packageName));
+    }
+    return classes;
   }
 
   private static Class<?> load(String name) throws ClassNotFoundException {
