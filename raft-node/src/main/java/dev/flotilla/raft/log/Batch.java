@@ -10,7 +10,8 @@ import java.nio.ByteBuffer;
  * @param end the file offset at which the next batch starts
  * @param number the batch's sequence number within the whole log
  * @param syncedBelow the number below which all batches were durable before this one was written
- * @param body the records, as a view that is valid until the {@link SegmentScanner}'s next read
+ * @param body the records, as a view that is valid until the next read of any {@link
+ *     SegmentScanner}
  */
 record Batch(
     long position,

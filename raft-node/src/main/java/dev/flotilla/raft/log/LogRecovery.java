@@ -33,6 +33,7 @@ final class LogRecovery {
 
   private final LogReplay replay = new LogReplay();
   private final List<SegmentScanner> scanners = new ArrayList<>();
+  private final SegmentScanner.Window window = new SegmentScanner.Window();
   private final List<Segment> retainedSegments = new ArrayList<>();
 
   private long nextBatch = 1;
@@ -152,7 +153,7 @@ final class LogRecovery {
       DiskFile file = disk.open(path, Disk.OpenMode.READ);
       Segment segment =
           new Segment(sequence, path, file, LogFormat.SEGMENT_HEADER_BYTES, file.size());
-      scanners.add(new SegmentScanner(segment));
+      scanners.add(new SegmentScanner(segment, window));
       SegmentHeader.check(file, path, identity, sequence);
     }
   }

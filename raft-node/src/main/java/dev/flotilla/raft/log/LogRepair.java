@@ -44,6 +44,7 @@ public final class LogRepair implements AutoCloseable {
   private final String directory;
   private final LogIdentity identity;
   private final List<SegmentScanner> scanners = new ArrayList<>();
+  private final SegmentScanner.Window window = new SegmentScanner.Window();
   private final NavigableMap<Long, Segment> segments = new TreeMap<>();
 
   /** Positions in {@code scanners} of the segments with a valid header. */
@@ -212,7 +213,7 @@ public final class LogRepair implements AutoCloseable {
       DiskFile file = disk.open(path, Disk.OpenMode.READ);
       Segment segment = new Segment(sequence, path, file, file.size(), file.size());
       segments.put(sequence, segment);
-      scanners.add(new SegmentScanner(segment));
+      scanners.add(new SegmentScanner(segment, window));
       try {
         SegmentHeader.check(file, path, identity, sequence);
         validHeaders.add(scanners.size() - 1);

@@ -8,21 +8,27 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Finds batches (numbered, checksummed groups of records) in a write-ahead log segment, during
- * recovery and repair. The file is read through a buffer called the window.
+ * recovery and repair. The file is read through a {@link Window}.
  */
 final class SegmentScanner {
   private static final int WINDOW_BYTES = 1 << 20;
 
+  /** The read buffer that a log's scanners share, so that its size does not grow with the log. */
+  static final class Window {
+    private ByteBuffer bytes = ByteBuffer.allocate(0);
+    private @Nullable Segment segment;
+    private long position;
+    private int length;
+  }
+
   private final Segment segment;
   private final long size;
-  private ByteBuffer window;
-  private long windowPosition;
-  private int windowLength;
+  private final Window window;
 
-  SegmentScanner(Segment segment) throws IOException {
+  SegmentScanner(Segment segment, Window window) throws IOException {
     this.segment = segment;
     this.size = segment.file.size();
-    this.window = newWindow((int) Math.min(WINDOW_BYTES, Math.max(size, LogFormat.ALIGNMENT)));
+    this.window = window;
   }
 
   Segment segment() {
@@ -38,26 +44,29 @@ final class SegmentScanner {
   @Nullable Batch batchAt(long position) throws IOException {
     int header = offsetInWindow(position, LogFormat.BATCH_HEADER_BYTES);
     if (header < 0
-        || window.getInt(header) != LogFormat.BATCH_MAGIC
-        || window.getLong(header + 8) != segment.sequence) {
+        || window.bytes.getInt(header) != LogFormat.BATCH_MAGIC
+        || window.bytes.getLong(header + 8) != segment.sequence) {
       return null;
     }
-    int length = window.getInt(header + 32);
+    int length = window.bytes.getInt(header + 32);
     if (length < 0 || length > size - position - LogFormat.BATCH_HEADER_BYTES) {
       return null;
     }
     int at = offsetInWindow(position, LogFormat.BATCH_HEADER_BYTES + length);
-    if (at < 0 || window.getInt(at + 4) != checksum(at, length)) {
+    if (at < 0 || window.bytes.getInt(at + 4) != checksum(at, length)) {
       return null;
     }
     return new Batch(
         position,
         LogFormat.align(position + LogFormat.BATCH_HEADER_BYTES + length),
-        window.getLong(at + 16),
-        window.getLong(at + 24),
-        window.getInt(at + 4),
-        window.getInt(at + 36),
-        window.slice(at + LogFormat.BATCH_HEADER_BYTES, length).order(ByteOrder.LITTLE_ENDIAN));
+        window.bytes.getLong(at + 16),
+        window.bytes.getLong(at + 24),
+        window.bytes.getInt(at + 4),
+        window.bytes.getInt(at + 36),
+        window
+            .bytes
+            .slice(at + LogFormat.BATCH_HEADER_BYTES, length)
+            .order(ByteOrder.LITTLE_ENDIAN));
   }
 
   /**
@@ -79,7 +88,7 @@ final class SegmentScanner {
   boolean isWrittenAt(long position) throws IOException {
     int header = offsetInWindow(position, LogFormat.BATCH_HEADER_BYTES);
     for (int at = header; header >= 0 && at < header + LogFormat.BATCH_HEADER_BYTES; at++) {
-      if (window.get(at) != 0) {
+      if (window.bytes.get(at) != 0) {
         return true;
       }
     }
@@ -89,10 +98,10 @@ final class SegmentScanner {
   /** Describes the first damaged record of an invalid batch, for error messages. */
   String describeDamage(long position) throws IOException {
     int header = offsetInWindow(position, LogFormat.BATCH_HEADER_BYTES);
-    if (header < 0 || window.getInt(header) != LogFormat.BATCH_MAGIC) {
+    if (header < 0 || window.bytes.getInt(header) != LogFormat.BATCH_MAGIC) {
       return "no batch is here";
     }
-    int length = window.getInt(header + 32);
+    int length = window.bytes.getInt(header + 32);
     if (length < 0 || length > size - position - LogFormat.BATCH_HEADER_BYTES) {
       return "the batch has an impossible length";
     }
@@ -103,9 +112,9 @@ final class SegmentScanner {
     int limit = at + LogFormat.BATCH_HEADER_BYTES + length;
     int record = at + LogFormat.BATCH_HEADER_BYTES;
     while (record < limit) {
-      Record valid = Record.parse(window, record, limit);
+      Record valid = Record.parse(window.bytes, record, limit);
       if (valid == null) {
-        Record unverified = Record.parseUnchecked(window, record, limit);
+        Record unverified = Record.parseUnchecked(window.bytes, record, limit);
         return unverified == null || unverified.type() == null
             ? "a record of the batch is unreadable"
             : "a record that claims to be %s of group %s, index %s, fails its checksum"
@@ -117,7 +126,7 @@ final class SegmentScanner {
   }
 
   private int checksum(int at, int length) {
-    return DiskFiles.crc32c(window.slice(at + 8, LogFormat.BATCH_HEADER_BYTES - 8 + length));
+    return DiskFiles.crc32c(window.bytes.slice(at + 8, LogFormat.BATCH_HEADER_BYTES - 8 + length));
   }
 
   /**
@@ -125,24 +134,23 @@ final class SegmentScanner {
    * offset in the window, or -1 if they extend past the end of the file.
    */
   private int offsetInWindow(long position, int bytes) throws IOException {
-    if (position < windowPosition || position + bytes > windowPosition + windowLength) {
+    if (window.segment != segment
+        || position < window.position
+        || position + bytes > window.position + window.length) {
       if (position + bytes > size) {
         return -1;
       }
-      if (bytes > window.capacity()) {
-        window = newWindow(bytes);
+      int capacity = Math.max(bytes, (int) Math.min(WINDOW_BYTES, size));
+      if (capacity > window.bytes.capacity()) {
+        window.bytes = ByteBuffer.allocate(capacity).order(ByteOrder.LITTLE_ENDIAN);
       }
-      window.clear();
-      windowLength = segment.file.read(position, window);
-      windowPosition = position;
-      if (windowLength < bytes) {
+      window.length = segment.file.read(position, window.bytes.clear());
+      window.segment = segment;
+      window.position = position;
+      if (window.length < bytes) {
         return -1;
       }
     }
-    return (int) (position - windowPosition);
-  }
-
-  private static ByteBuffer newWindow(int bytes) {
-    return ByteBuffer.allocate(bytes).order(ByteOrder.LITTLE_ENDIAN);
+    return (int) (position - window.position);
   }
 }
