@@ -10,6 +10,7 @@ import dev.flotilla.text.Sizes;
 import java.io.IOException;
 import java.lang.management.ManagementFactory;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -60,9 +61,63 @@ final class StartScriptMemoryTest {
 
   @Test
   void theSingleClusterHasASmallHeapAndSmallerCaches() throws Exception {
-    assertThat(script.start(Map.of("FLOTILLA_MEMORY", "64GiB"), "up", "--single").lines())
+    assertThat(script.start(Map.of(), "up", "--single").lines())
         .contains("-Xmx256m", "-Dflotilla.memory.caches=32")
         .doesNotContain("-XX:+UseTransparentHugePages");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"512MiB, 192, 64", "1GiB, 512, 256", "2GiB, 1024, 512", "64GiB, 10240, 1024"})
+  void upFollowsTheVariable(String memory, int heap, int direct) throws Exception {
+    for (String flag : List.of("--fresh", "--single")) {
+      assertThat(script.start(Map.of("FLOTILLA_MEMORY", memory), "up", flag).lines())
+          .filteredOn(line -> line.matches("-Xmx.*|-XX:MaxDirect.*|warning.*"))
+          .containsExactly("-Xmx" + heap + "m", "-XX:MaxDirectMemorySize=" + direct + "m");
+    }
+  }
+
+  /** Release 0.6 ignored the variable in {@code up}, so no value may stop that command. */
+  @ParameterizedTest
+  @CsvSource({"256MiB, -Xmx192m, uses 512MiB", "plenty, -Xmx1g, ignores it"})
+  void upWarnsOfAValueThatItCannotFollow(String memory, String heap, String action)
+      throws Exception {
+    Started started = script.start(Map.of("FLOTILLA_MEMORY", memory), "up");
+
+    assertThat(started.exitCode()).isZero();
+    assertThat(started.lines()).contains(heap);
+    assertThat(started.lines().getFirst()).contains("warning: FLOTILLA_MEMORY", memory, action);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"up", "node", "balancer"})
+  void aServerThatRunsOutOfMemorySaysSoInItsLog(String command) throws Exception {
+    Path log = script.file("my data/logs/n1.log", "");
+    script.program(
+        "bin/java",
+        """
+        #!/usr/bin/env bash
+        exec 3>>"$LOG"
+        for option; do [[ "$option" != -XX:*OutOfMemoryError* ]] || options+=("$option"); done
+        exec "$REAL_JAVA" "${options[@]}" -Xmx16m -cp "$CLASSES" '%s'
+        """
+            .formatted(ExhaustHeap.class.getName()));
+
+    Started started =
+        script.start(
+            Map.of(
+                "LOG", log.toString(),
+                "REAL_JAVA", System.getProperty("java.home") + "/bin/java",
+                "CLASSES", Path.of("target/test-classes").toAbsolutePath().toString()),
+            command);
+
+    assertThat(started.exitCode()).isEqualTo(3);
+    assertThat(log).content().contains(" ERROR ", "event=out-of-memory", "FLOTILLA_MEMORY");
+  }
+
+  static final class ExhaustHeap {
+    static void main() {
+      System.out.println(new byte[32 << 20].length);
+    }
   }
 
   @Test
@@ -81,7 +136,7 @@ final class StartScriptMemoryTest {
             "-Dflotilla.memory.source=the container's limit");
     assertThat(script.start(Map.of("FLOTILLA_SUPERVISED", "1"), "node").lines())
         .contains("-Xmx256m");
-    assertThat(script.start(Map.of("FLOTILLA_MEMORY", "64GiB"), "up").lines()).contains("-Xmx1g");
+    assertThat(script.start(Map.of(), "up").lines()).contains("-Xmx1g");
   }
 
   @Test

@@ -1,5 +1,8 @@
 package dev.flotilla.launcher.cluster;
 
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.CREATE;
+
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -12,7 +15,10 @@ import dev.flotilla.server.node.PrivateDirectory;
 import java.io.File;
 import java.io.IOException;
 import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
 import java.time.Duration;
+import java.time.ZoneOffset;
+import java.time.ZonedDateTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -20,6 +26,7 @@ import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -55,6 +62,8 @@ public final class Supervisor implements AutoCloseable {
   private final StopSignals signals;
   private final ProcessFile.PortProblems portProblems;
 
+  private final LongSupplier kernelKills;
+
   /** The requests of other processes to adopt a running process or to start a new one. */
   private final SupervisorInbox inbox;
 
@@ -79,6 +88,7 @@ public final class Supervisor implements AutoCloseable {
 
   private @Nullable JvmCluster jvmCluster;
   private @Nullable ChildCommands commands;
+  private long seenKernelKills;
   private boolean childExited;
   private boolean fileIsOutdated;
   private boolean stopped;
@@ -110,6 +120,7 @@ public final class Supervisor implements AutoCloseable {
    *     other commands
    * @param portProblems why the balancer's etcd or Redis port could not be opened, if so; also
    *     published there
+   * @param kernelKills see {@link OutOfMemory#kernelKills}
    */
   public Supervisor(
       DataDirectory directory,
@@ -117,7 +128,10 @@ public final class Supervisor implements AutoCloseable {
       Map<String, String> settings,
       Terminal terminal,
       StopSignals signals,
-      ProcessFile.PortProblems portProblems) {
+      ProcessFile.PortProblems portProblems,
+      LongSupplier kernelKills) {
+    this.kernelKills = kernelKills;
+    this.seenKernelKills = kernelKills.getAsLong();
     this.directory = directory;
     this.config = config;
     this.settings = settings;
@@ -218,12 +232,33 @@ public final class Supervisor implements AutoCloseable {
     }
     childExited = true;
     LOG.warn("event=child-ended name={} pid={} exit={}", name, pid, child.exitValue());
+    String cause = ExitCode.describe(child.exitValue());
+    if (child.exitValue() == OutOfMemory.EXIT_CODE) {
+      cause = "ran out of memory (exit code 3). " + OutOfMemory.REMEDY;
+    } else if (child.exitValue() == OutOfMemory.KILLED
+        && kernelKills.getAsLong() > seenKernelKills) {
+      seenKernelKills++;
+      cause += ", " + OutOfMemory.KILLED_BY_KERNEL;
+      logKernelKill(name);
+    }
     terminal.printErr(
         "%s. Its log: %s%n  start it again with: %s"
             .formatted(
-                terminal.red(label + ExitCode.describe(child.exitValue())),
+                terminal.red(label + cause),
                 logFile(name + ".log"),
                 String.join(" ", commands.of(name, directory))));
+  }
+
+  /** Writes to a child's log what the child could not. */
+  private void logKernelKill(String name) {
+    String line =
+        "%tFT%<tT.%<tLZ ERROR [supervisor] flotilla - event=out-of-memory reason=\"killed, %s\"%n"
+            .formatted(ZonedDateTime.now(ZoneOffset.UTC), OutOfMemory.KILLED_BY_KERNEL);
+    try {
+      Files.writeString(logFile(name + ".log").toPath(), line, CREATE, APPEND);
+    } catch (IOException e) {
+      LOG.warn("event=log-not-written name={}", name, e);
+    }
   }
 
   private void handleRequests() throws IOException {

@@ -1,7 +1,9 @@
 package dev.flotilla.launcher.local;
 
 import dev.flotilla.balancer.trace.BalancerTraces;
+import dev.flotilla.launcher.cluster.OutOfMemory;
 import dev.flotilla.launcher.cluster.SettingWarnings;
+import dev.flotilla.launcher.cluster.StartScript;
 import dev.flotilla.launcher.cluster.SupervisorInbox;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -60,6 +62,9 @@ final class ServerStartup {
               + directory
               + "; close it with: chmod o-rwx "
               + directory);
+    }
+    if (StartScript.path() != null) {
+      OutOfMemory.exitWhenThrashing();
     }
     StopSignals signals = StopSignals.install();
     if (supervised) {

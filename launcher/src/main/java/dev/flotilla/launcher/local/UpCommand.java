@@ -9,6 +9,7 @@ import dev.flotilla.launcher.cluster.AotTrainingRun;
 import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.JvmCluster;
+import dev.flotilla.launcher.cluster.OutOfMemory;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.ProcessFile;
@@ -162,7 +163,14 @@ public final class UpCommand implements Callable<Integer> {
     ProcessFile.PortProblems problems = new ProcessFile.PortProblems(etcdProblem, redis.problem());
     // Inheritable overrides are the settings that other processes need to reach this cluster.
     try (Supervisor supervisor =
-        new Supervisor(directory, config, overrides.inheritable(), terminal, signals, problems)) {
+        new Supervisor(
+            directory,
+            config,
+            overrides.inheritable(),
+            terminal,
+            signals,
+            problems,
+            OutOfMemory::kernelKills)) {
       start(supervisor, config, directory);
       if (backup != null
           && !options.restore.run(
