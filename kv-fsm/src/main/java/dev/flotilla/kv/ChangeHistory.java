@@ -133,7 +133,7 @@ final class ChangeHistory {
   }
 
   void put(byte[] recordKey, long revision, ByteString value) {
-    if (maxBytes > 0 && LargeValues.isLarge(value)) {
+    if (maxBytes > 0 && LargeValues.isLarge(value, maxBytes)) {
       ByteBuffer valueId = ByteBuffer.allocate(Long.BYTES).putLong(largeValues.add(value));
       add(
           KeyCodec.userKey(recordKey),

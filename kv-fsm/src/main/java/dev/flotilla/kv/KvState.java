@@ -45,14 +45,14 @@ final class KvState extends MovableState implements QuotaGroup {
    * A Bloom filter that saves the storage lookup for a client's new deduplication session. Its
    * {@code add} returns true if the session is certainly new.
    */
-  private final SessionFilter sessionFilter = new SessionFilter(this);
+  private final SessionFilter sessionFilter;
 
   private final LockTable locks = new LockTable(this);
   private final RecordSummaries summaries = new RecordSummaries(this);
   private final DueKeyIndex fieldExpiryIndex = new DueKeyIndex(this);
   private final RecentWatches watches = new RecentWatches();
   private final ResolveThrottle resolveThrottle = new ResolveThrottle();
-  private final ReservationTable reservations = new ReservationTable();
+  private final ReservationTable reservations;
   private final DatabaseCounters databaseCounters;
   private final InvalidationLog invalidationLog;
   private final QuotaLedger quotas;
@@ -62,15 +62,20 @@ final class KvState extends MovableState implements QuotaGroup {
   private final SlotSampler slotSampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
-    this(engine, historyBytes, InvalidationLog.MAX_CHANGES, new LargeValues(0));
+    this(
+        engine,
+        KvMemory.withHistory(historyBytes, InvalidationLog.MAX_CHANGES),
+        KvMemory.Shared.alone());
   }
 
-  KvState(KvEngine engine, int historyBytes, int maxInvalidations, LargeValues largeValues) {
+  KvState(KvEngine engine, KvMemory memory, KvMemory.Shared shared) {
     super(engine);
+    sessionFilter = new SessionFilter(this, memory.sessionFilterBits());
+    reservations = new ReservationTable(shared.tryReserveBytes(), shared.releaseBytes());
     databaseCounters = new DatabaseCounters(engine, this);
-    invalidationLog = new InvalidationLog(maxInvalidations);
-    watchHistory = new ChangeHistory(historyBytes, largeValues);
-    quotas = new QuotaLedger(this, this, historyBytes);
+    invalidationLog = new InvalidationLog(memory.invalidations());
+    watchHistory = new ChangeHistory(memory.historyBytes(), shared.largeValues());
+    quotas = new QuotaLedger(this, this, memory.accessTimeBytes());
     load();
   }
 

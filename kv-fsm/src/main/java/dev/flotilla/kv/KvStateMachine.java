@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.move.MoveQueries;
@@ -20,6 +21,7 @@ import dev.flotilla.proto.kv.v1.SlotReport;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
@@ -71,8 +73,6 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private static final byte[] TRY_LATER =
       CommandResult.newBuilder().setStatus(Status.STATUS_SLOT_MOVING).build().toByteArray();
 
-  private static final int MAX_HISTORY_BYTES = 8 << 20;
-
   private final KvOptions options;
   private final RecordStore records;
   private final CommandExecutor commands;
@@ -86,11 +86,16 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final QuotaSteps quotas;
 
   private final SlotSampler sampler;
+  private final LargeValues largeValues;
+
+  /** Identifies this replica's pages in {@link #largeValues}, without keeping the replica alive. */
+  private final Object pageOwner = new Object();
+
   private volatile KvStats stats;
 
   /** Loads the state from the engine. Closing the state machine closes the engine. */
   public KvStateMachine(KvEngine engine, KvOptions options) {
-    this(engine, options, MAX_HISTORY_BYTES);
+    this(engine, options, KvMemory.MAX_HISTORY_BYTES);
   }
 
   /**
@@ -110,31 +115,18 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
    */
   public KvStateMachine(
       KvEngine engine, KvOptions options, int historyBytes, int maxInvalidations) {
-    this(engine, options, historyBytes, maxInvalidations, new LargeValues(0));
-  }
-
-  /**
-   * Loads the state from the engine.
-   *
-   * @param largeValues the store for large values of the change history, shared by all groups of
-   *     the process
-   */
-  public KvStateMachine(
-      KvEngine engine, KvOptions options, int historyBytes, LargeValues largeValues) {
-    this(engine, options, historyBytes, InvalidationLog.MAX_CHANGES, largeValues);
-  }
-
-  private KvStateMachine(
-      KvEngine engine,
-      KvOptions options,
-      int historyBytes,
-      int maxInvalidations,
-      LargeValues largeValues) {
-    super(
+    this(
         engine,
-        opened ->
-            new KvState(
-                opened, Math.min(historyBytes, MAX_HISTORY_BYTES), maxInvalidations, largeValues));
+        options,
+        KvMemory.withHistory(historyBytes, maxInvalidations),
+        KvMemory.Shared.alone());
+  }
+
+  /** Loads the state from the engine, for one of a process's many groups. */
+  public KvStateMachine(
+      KvEngine engine, KvOptions options, KvMemory memory, KvMemory.Shared shared) {
+    super(engine, opened -> new KvState(opened, memory, shared));
+    this.largeValues = shared.largeValues();
     this.options = options;
     sampler = state().slotSampler();
     records = state().openRecords(expiry());
@@ -241,7 +233,21 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected byte[] executeQuery(byte[] query, long groupMillis) {
-    return queries.execute(query, /* fromNode= */ false, groupMillis).toByteArray();
+    byte[] shared = largeValues.page(pageOwner, applied().index(), query);
+    if (shared != null) {
+      return shared;
+    }
+    MessageLite result = queries.execute(query, /* fromNode= */ false, groupMillis);
+    byte[] encoded = result.toByteArray();
+    if (result instanceof QueryResult history && history.hasEvents()) {
+      largeValues.offerPage(pageOwner, applied().index(), query, encoded);
+    }
+    return encoded;
+  }
+
+  @Override
+  protected void onClosed() {
+    state().reservations().close();
   }
 
   /**

@@ -2,6 +2,7 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.ValueLimits;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.function.Supplier;
@@ -17,6 +18,8 @@ public final class LargeValues {
   /** The minimum budget, which retains a value while two more of the maximum size are written. */
   private static final long MIN_BYTES = 3L * ValueLimits.MAX_BYTES;
 
+  private static final int MIN_LARGE_BYTES = 16 << 10;
+
   /** Wraps a value in a reference that may be cleared when the process runs short of memory. */
   @FunctionalInterface
   public interface ReferenceFactory {
@@ -24,6 +27,11 @@ public final class LargeValues {
   }
 
   private record CachedValue(Supplier<@Nullable ByteString> value, int bytes) {}
+
+  /** An encoded page of events, which depends only on the query and the replica's applied index. */
+  private record Page(Object owner, long index, byte[] query, byte[] result) {}
+
+  private volatile @Nullable Page lastPage;
 
   private final long maxBytes;
   private final ReferenceFactory references;
@@ -41,9 +49,27 @@ public final class LargeValues {
     this.maxBytes = Math.max(MIN_BYTES, maxBytes);
   }
 
-  /** Returns whether the value exceeds 1 MiB, the size limit before release 0.5. */
-  static boolean isLarge(ByteString value) {
-    return value.size() > ValueLimits.LEGACY_MAX_BYTES;
+  /** Returns whether a value is kept here rather than in a history of the given size. */
+  static boolean isLarge(ByteString value, int historyBytes) {
+    return value.size() > Math.max(MIN_LARGE_BYTES, historyBytes / 8);
+  }
+
+  /** Keeps the last large page, so that all watchers of one write get the same array. */
+  void offerPage(Object owner, long index, byte[] query, byte[] result) {
+    if (result.length > MIN_LARGE_BYTES) {
+      lastPage = new Page(owner, index, query, result);
+    }
+  }
+
+  /** Returns the result of the last large page if that answered the same query, or else null. */
+  byte @Nullable [] page(Object owner, long index, byte[] query) {
+    Page page = lastPage;
+    return page != null
+            && page.owner.equals(owner)
+            && page.index == index
+            && Arrays.equals(page.query, query)
+        ? page.result
+        : null;
   }
 
   /** Adds a value and returns its id. */

@@ -17,7 +17,8 @@ import org.jspecify.annotations.Nullable;
  * set, and every lookup goes to the storage engine.
  */
 final class SessionFilter {
-  private static final int BITS = 512;
+  static final int MAX_BITS = 512;
+  static final int BYTES_PER_BIT = Slots.COUNT / Byte.SIZE;
 
   /**
    * The number of clients after which a slot's stored sessions are loaded. That scan costs about as
@@ -31,7 +32,7 @@ final class SessionFilter {
    * The slots in which each filter bit is set. With this transposed layout, a busy client's 2 KiB
    * stay in the CPU cache, which one set per slot would not.
    */
-  private final @Nullable BitSet[] slotsByBit = new BitSet[BITS];
+  private final @Nullable BitSet[] slotsByBit;
 
   /** The number of bits set in each slot, capped at {@link #CLIENTS_BEFORE_SCAN}. */
   private final byte[] clients = new byte[Slots.COUNT];
@@ -42,7 +43,8 @@ final class SessionFilter {
   /** The slots whose bits cover all stored sessions. */
   private final BitSet complete = new BitSet();
 
-  SessionFilter(ReplicatedState state) {
+  SessionFilter(ReplicatedState state, int bits) {
+    this.slotsByBit = new BitSet[bits];
     this.state = state;
   }
 
@@ -88,9 +90,9 @@ final class SessionFilter {
         KeyCodec.dataKey(slot, ByteString.EMPTY),
         (key, _) -> {
           set(slot, key);
-          return ++seen[0] < BITS;
+          return ++seen[0] < slotsByBit.length;
         });
-    return seen[0] < BITS;
+    return seen[0] < slotsByBit.length;
   }
 
   /** Sets the client's bit in the slot; returns whether it was clear. */
@@ -110,11 +112,11 @@ final class SessionFilter {
   }
 
   /** Hashes the client id in a session key, ignoring the slot. */
-  private static int bitOf(byte[] key) {
+  private int bitOf(byte[] key) {
     int hash = 0;
     for (int i = KeyCodec.PREFIX_BYTES; i < key.length; i++) {
       hash = 31 * hash + key[i];
     }
-    return hash & (BITS - 1);
+    return hash & (slotsByBit.length - 1);
   }
 }

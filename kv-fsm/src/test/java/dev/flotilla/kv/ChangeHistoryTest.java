@@ -115,6 +115,34 @@ class ChangeHistoryTest {
   }
 
   @Test
+  void aValueThatWouldFillASmallHistoryIsKeptBesideIt() {
+    ChangeHistory small = new ChangeHistory(256 << 10, new LargeValues(0));
+    ByteString value = ByteString.copyFrom(new byte[1_000_000]);
+    small.begin(1);
+    small.put(KeyCodec.dataKey(0, ByteString.copyFromUtf8("k")), 1, value);
+
+    assertThat(
+            small.read(ReadEvents.newBuilder().setRevision(1).build()).getEvents().getEventsList())
+        .singleElement()
+        .matches(event -> event.getKv().getValue().equals(value));
+  }
+
+  @Test
+  void theWatchersOfALargeValueShareOneResultUntilTheNextEntry() {
+    ReadEvents.Builder events =
+        ReadEvents.newBuilder().setRevision(replica.machine.applied().index() + 1);
+    byte[] query = Query.newBuilder().setEvents(events).build().toByteArray();
+    replica.apply(put("large", "x".repeat(100_000)));
+
+    byte[] first = replica.machine.query(query, 0);
+    assertThat(replica.machine.query(query.clone(), 1) == first).isTrue();
+    assertThat(read(events.clone().setOmitValues(true)).getSerializedSize()).isLessThan(100);
+
+    replica.apply(put("small", "y"));
+    assertThat(read(events).getEvents().getEventsCount()).isEqualTo(2);
+  }
+
+  @Test
   void largeValuesDisplaceOnlyEachOtherAndOnlyTheirReadersMissThem() {
     ChangeHistory small = new ChangeHistory(1_024, new LargeValues(0));
     ByteString largest = ByteString.copyFrom(new byte[ValueLimits.MAX_BYTES]);

@@ -17,7 +17,7 @@ class SessionFilterTest {
   private final Random random = new Random(1);
   private final KvState state =
       new KvState(new InMemoryEngine(new SimulatedDisk(), "state"), 1_024);
-  private final SessionFilter filter = new SessionFilter(state);
+  private final SessionFilter filter = new SessionFilter(state, SessionFilter.MAX_BITS);
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4, 64, 512, 513, 700})

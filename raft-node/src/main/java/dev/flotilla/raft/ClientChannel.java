@@ -20,6 +20,11 @@ public interface ClientChannel {
     return true;
   }
 
+  /** Returns whether the client has left, so that its queries can be dropped. */
+  default boolean isClosed() {
+    return false;
+  }
+
   /** Sends the replies that have been buffered so far. */
   void flush();
 }

@@ -28,7 +28,6 @@ final class SparseRanges {
   private static final int CHUNK_KEYS = 64;
 
   private static final int MAX_KEYS = 2 * CHUNK_KEYS;
-  private static final int MAX_BYTES = 1 << 20;
 
   /** Approximate overhead of a key in a tree. */
   private static final int ENTRY_BYTES = 64;
@@ -52,13 +51,15 @@ final class SparseRanges {
   }
 
   private final Source source;
+  private final int maxBytes;
 
   /** The cached ranges, which do not overlap, by start key. */
   private final NavigableMap<byte[], Range> ranges = new TreeMap<>(Arrays::compareUnsigned);
 
   private long bytes;
 
-  SparseRanges(Source source) {
+  SparseRanges(Source source, int maxBytes) {
+    this.maxBytes = maxBytes;
     this.source = source;
   }
 
@@ -165,7 +166,7 @@ final class SparseRanges {
 
     void endChunk(byte[] end) {
       long tombstones = source.skippedTombstoneCount();
-      if (tombstones - tombstonesAtStart >= MIN_TOMBSTONES && bytes <= MAX_BYTES) {
+      if (tombstones - tombstonesAtStart >= MIN_TOMBSTONES && bytes <= maxBytes) {
         addRange(start, end, keys);
       }
       start = end;
@@ -197,7 +198,7 @@ final class SparseRanges {
   }
 
   private void limitMemory() {
-    if (bytes > MAX_BYTES) {
+    if (bytes > maxBytes) {
       clear();
     }
   }

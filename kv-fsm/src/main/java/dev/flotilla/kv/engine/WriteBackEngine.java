@@ -69,7 +69,7 @@ public final class WriteBackEngine implements KvEngine {
   private long treeBytes;
 
   /** The key ranges known to consist mostly of tombstones, which scans jump over. */
-  private final SparseRanges sparseRanges = new SparseRanges(new Layers());
+  private final SparseRanges sparseRanges;
 
   /** The bytes that the dirty records will free in the engine. */
   private long freedBytes;
@@ -106,8 +106,18 @@ public final class WriteBackEngine implements KvEngine {
     this.executor = executor;
     this.scannedPrefix = scannedPrefix;
     this.cache = new WriteBackCache(bytes / 5 * 4);
+    this.sparseRanges = new SparseRanges(new Layers(), sparseRangeBytes(bytes));
     this.readAhead = new ReadAhead(engine);
     this.shortLived = new ShortLivedRecords(bytes / SHORT_LIVED_DIVISOR);
+  }
+
+  /** Returns the heap that a cache of the given size may take, with its tables beside it. */
+  public static long heapBytes(int bytes) {
+    return bytes + bytes / SHORT_LIVED_DIVISOR + (long) sparseRangeBytes(bytes);
+  }
+
+  private static int sparseRangeBytes(int bytes) {
+    return Math.clamp(bytes / 8, 16 << 10, 1 << 20);
   }
 
   @Override

@@ -125,6 +125,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     reclaimRequested = true;
   }
 
+  /** Releases what the subclass holds besides the engine. */
+  protected void onClosed() {}
+
   /** Called when the committed state has changed. */
   protected abstract void onStateChanged();
 
@@ -287,6 +290,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   @Override
   public final void close() {
+    onClosed();
     engine.close();
   }
 

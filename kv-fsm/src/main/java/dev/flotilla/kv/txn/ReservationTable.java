@@ -11,6 +11,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,6 +83,14 @@ public final class ReservationTable {
 
   private long bytes;
   private volatile boolean isEmpty = true;
+  private final LongPredicate tryReserveBytes;
+  private final LongConsumer releaseBytes;
+
+  /** Creates a table that takes its memory from a limit that all groups share. */
+  public ReservationTable(LongPredicate tryReserveBytes, LongConsumer releaseBytes) {
+    this.tryReserveBytes = tryReserveBytes;
+    this.releaseBytes = releaseBytes;
+  }
 
   /**
    * Returns whether there are no reservations. Takes no lock, because the leader calls it before
@@ -112,7 +122,7 @@ public final class ReservationTable {
       if (other != null && mayTake && other.isCommitting) {
         holder.predecessor = other.batch;
       }
-      if (mayTake && bytes + sizeOf(key) <= MAX_BYTES) {
+      if (mayTake && bytes + sizeOf(key) <= MAX_BYTES && tryReserveBytes.test(sizeOf(key))) {
         byKey.put(key, holder);
         holder.keys.add(key);
         bytes += sizeOf(key);
@@ -168,6 +178,11 @@ public final class ReservationTable {
     return false;
   }
 
+  /** Releases all reservations. */
+  public synchronized void close() {
+    expire(Long.MAX_VALUE);
+  }
+
   private void expire(long nowMillis) {
     while (!holders.isEmpty() && holders.firstEntry().getValue().expiresAtMillis <= nowMillis) {
       remove(holders.firstEntry().getKey());
@@ -180,6 +195,7 @@ public final class ReservationTable {
       for (ByteString key : holder.keys) {
         byKey.remove(key, holder);
         bytes -= sizeOf(key);
+        releaseBytes.accept(sizeOf(key));
       }
     }
     isEmpty = holders.isEmpty();

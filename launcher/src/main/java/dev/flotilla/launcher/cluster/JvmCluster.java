@@ -60,7 +60,7 @@ public final class JvmCluster {
     // Skip the nodes that have been removed, according to the cluster topology cached in the data
     // directories.
     List<ClusterConfig.Node> activeNodes = CurrentLayout.lastKnown(config).remainingNodes(config);
-    NodeResources shared = NodeResources.create(config, activeNodes);
+    NodeResources shared = NodeResources.createBesideBalancer(config, activeNodes);
     Map<String, NodeInstance> nodes = new ConcurrentHashMap<>();
     List<Future<?>> starts = new ArrayList<>();
     Future<BalancerInstance> balancer;

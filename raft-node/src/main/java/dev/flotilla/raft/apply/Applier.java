@@ -51,6 +51,9 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   /** Limits how long replies and progress reports wait for the end of a pass. */
   private static final int MAX_TASKS_PER_PASS = 1_024;
 
+  /** Limits how long a waiting query stays after its client has left. */
+  private static final long MAX_WAIT_NANOS = 1_000_000_000L;
+
   private static final String STOPPED = "the node has stopped";
 
   private final Clock clock;
@@ -374,7 +377,9 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
         }
       }
     }
-    return nextNanos == Long.MAX_VALUE ? Long.MAX_VALUE : nextNanos - nowNanos;
+    return nextNanos == Long.MAX_VALUE
+        ? Long.MAX_VALUE
+        : Math.min(nextNanos - nowNanos, MAX_WAIT_NANOS);
   }
 
   private void replyTimeout(ClientCall query) {

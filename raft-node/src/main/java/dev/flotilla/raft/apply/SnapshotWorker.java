@@ -63,7 +63,14 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     this.listener = listener;
     this.exchange =
         new SnapshotExchange(
-            self, disk, env.clock(), env.transport(), options, backgroundThrottle, this);
+            self,
+            disk,
+            env.clock(),
+            env.transport(),
+            options,
+            backgroundThrottle,
+            env.memory(),
+            this);
   }
 
   public SnapshotExchange exchange() {

@@ -210,6 +210,13 @@ final class EntryLog {
     cache.evict(MIN_CACHED_BYTES, evictUpTo);
   }
 
+  /** See {@link LogCache#trim}. Also drops the last slice, which may have come from the disk. */
+  long trimCache(long maxBytes) {
+    forgetSlice();
+    cache.evict(maxBytes, durableIndex);
+    return cache.bytes();
+  }
+
   void compactTo(SnapshotMeta newBase) {
     terms.compactTo(newBase.index());
     chain.compactTo(newBase.index());

@@ -27,6 +27,10 @@ final class UnstableLog {
     return first;
   }
 
+  long bytes() {
+    return bytes;
+  }
+
   void append(Entry entry) {
     if (entry.index() != first + size) {
       throw new IllegalStateException(

@@ -2,6 +2,8 @@ package dev.flotilla.raft.node;
 
 import dev.flotilla.raft.apply.ApplyEvent;
 import dev.flotilla.raft.core.Message;
+import dev.flotilla.raft.env.NodeMemory;
+import dev.flotilla.raft.env.NodeMemory.Account;
 import dev.flotilla.raft.replica.PeerReport;
 import dev.flotilla.raft.request.ClientCall;
 import java.util.ArrayDeque;
@@ -14,9 +16,9 @@ import java.util.List;
  * others, so that no flood delays a heartbeat by more than one pass (hazard H26 in
  * docs/internals/hazards.md).
  *
- * <p>Messages from peers are dropped, as if lost, if more than {@code maxPeerBytes} would be
- * queued. Client requests are limited before they get here, by {@link ClientIngress}. Internal
- * events need no limit: each completes work that the loop started.
+ * <p>Messages from peers are dropped, as if lost, if more than {@code maxPeerBytes} would be queued
+ * or memory is short. Client requests are limited before they get here, by {@link ClientIngress}.
+ * Internal events need no limit: each completes work that the loop started.
  */
 public final class EventQueue implements ApplyEvent.Listener {
   static final long MAX_PEER_BYTES_PER_PASS = 8L << 20;
@@ -63,6 +65,7 @@ public final class EventQueue implements ApplyEvent.Listener {
   }
 
   private final long maxPeerBytes;
+  private final NodeMemory memory;
   private final ArrayDeque<ApplyEvent> applyEvents = new ArrayDeque<>();
   private final ArrayDeque<LoopEvent> events = new ArrayDeque<>();
   private final ArrayDeque<PeerBatch> peers = new ArrayDeque<>();
@@ -73,6 +76,11 @@ public final class EventQueue implements ApplyEvent.Listener {
   private volatile Runnable wakeUp = () -> {};
 
   public EventQueue(long maxPeerBytes) {
+    this(maxPeerBytes, NodeMemory.unlimited());
+  }
+
+  EventQueue(long maxPeerBytes, NodeMemory memory) {
+    this.memory = memory;
     this.maxPeerBytes = maxPeerBytes;
   }
 
@@ -99,7 +107,8 @@ public final class EventQueue implements ApplyEvent.Listener {
 
   boolean offerPeer(PeerBatch batch) {
     synchronized (this) {
-      if (!hasCapacityForPeer(batch.bytes())) {
+      if (!hasCapacityForPeer(batch.bytes())
+          || !memory.tryReserve(Account.PEERS_IN, batch.bytes())) {
         return false;
       }
       peers.add(batch);
@@ -155,6 +164,7 @@ public final class EventQueue implements ApplyEvent.Listener {
       input.peers.add(batch);
     }
     peerBytes -= bytes;
+    memory.release(Account.PEERS_IN, bytes);
     bytes = 0;
     while (!calls.isEmpty()
         && input.calls.size() < MAX_REQUESTS_PER_PASS

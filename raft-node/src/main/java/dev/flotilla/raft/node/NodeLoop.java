@@ -56,6 +56,9 @@ public final class NodeLoop {
   private static final int QUIET_DIVISOR = 16;
   private static final long SEAL_AFTER_NANOS = 20_000_000L;
 
+  /** Any thread may release memory, and does not wake the loop. */
+  private static final long MEMORY_RETRY_NANOS = 1_000_000L;
+
   /** Exit code after a storage failure. */
   public static final int STORAGE_FAILURE = 70;
 
@@ -167,6 +170,7 @@ public final class NodeLoop {
       // The awaited nodes are the prospective members that are not connected to this node yet.
       peerSet.refresh(
           replicas.values(), activeReplicas, membershipChanges.awaitedNodes(), context.nowNanos);
+      context.resumeApplying();
       activeReplicas.forEach(replica -> {
         replica.submitCommitted();
         replica.compaction.startIfDue();
@@ -476,6 +480,9 @@ public final class NodeLoop {
     }
     deadline = Math.min(deadline, transfers.nextDeadlineNanos());
     deadline = Math.min(deadline, membershipChanges.nextDeadlineNanos());
+    if (context.anyWaitsToApply()) {
+      deadline = Math.min(deadline, context.nowNanos + MEMORY_RETRY_NANOS);
+    }
     if (wal.isUnsealed()) {
       deadline = Math.min(deadline, sealNanos);
     }

@@ -109,7 +109,7 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     this.metrics = metrics;
     this.events = events;
     NodeOptions.Limits limits = options.limits();
-    queue = new EventQueue(limits.maxPeerBytes());
+    queue = new EventQueue(limits.maxPeerBytes(), env.memory());
     budget = new NodeBudget(env.clock()::nanoTime, metrics::served);
     snapshots = new SnapshotWorker(options.node(), env, options.snapshots(), budget, queue);
     applier = ApplyExecutor.of(options.applyThreads(), env.clock(), queue, metrics);

@@ -71,7 +71,8 @@ public final class NodeRecovery {
     this.metrics = new NodeMetrics(env.clock().nanoTime());
     this.events = new NodeEvents(env.clock());
     this.inflightLimit =
-        new InflightLimit(options.limits().maxQueuedRequests(), options.limits().maxQueuedBytes());
+        new InflightLimit(
+            options.limits().maxQueuedRequests(), options.limits().maxQueuedBytes(), env.memory());
   }
 
   /**

@@ -7,6 +7,7 @@ import dev.flotilla.raft.apply.ApplyEvent;
 import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.core.Effect;
 import dev.flotilla.raft.core.Entry;
+import dev.flotilla.raft.core.LogCache;
 import dev.flotilla.raft.core.RaftCore;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.fsm.AppliedPosition;
@@ -53,6 +54,8 @@ final class ApplyQueue {
   private record PendingInstall(SnapshotMeta base, String directory) {}
 
   private final ReplicaContext context;
+  private final Replica replica;
+  private final ReplicaMemory memory;
   private final RaftCore core;
   private final StateMachineHandle stateMachine;
   private final ClientRequests requests;
@@ -96,11 +99,14 @@ final class ApplyQueue {
 
   ApplyQueue(
       ReplicaContext context,
+      Replica replica,
       RaftCore core,
       StateMachineHandle stateMachine,
       ClientRequests requests,
       LeaderClock leaderClock) {
     this.context = context;
+    this.replica = replica;
+    this.memory = new ReplicaMemory(context.env.memory(), new LogCache(core));
     this.core = core;
     this.stateMachine = stateMachine;
     this.requests = requests;
@@ -147,6 +153,7 @@ final class ApplyQueue {
   /** Records the applier's progress; returns the number of newly applied entries. */
   long applied(ApplyEvent.Applied event) {
     submittedBytes -= event.bytes();
+    memory.setApplying(submittedBytes);
     AppliedPosition position = event.position();
     long entries = position.index() - applied.index();
     if (entries <= 0) {
@@ -182,9 +189,21 @@ final class ApplyQueue {
     }
   }
 
-  /** Returns whether there are entries to submit and the window has capacity for them. */
+  /**
+   * Returns whether there are entries to submit, and capacity for them in the window and in the
+   * node's memory. A replica that lacks only the memory waits in line for it.
+   */
   boolean isDue() {
-    return submittedIndex < windowEnd() && submittedBytes < windowBytes && installing == null;
+    boolean due =
+        submittedIndex < windowEnd() && submittedBytes < windowBytes && installing == null;
+    if (due && !memory.mayApply()) {
+      context.waitingToApply.add(replica);
+      return false;
+    }
+    if (!context.waitingToApply.isEmpty()) {
+      context.waitingToApply.remove(replica);
+    }
+    return due;
   }
 
   private long windowEnd() {
@@ -224,7 +243,7 @@ final class ApplyQueue {
     }
   }
 
-  void abandonHashes() {
+  private void abandonHashes() {
     hashes.values().forEach(hash -> hash.complete(OptionalLong.empty()));
     hashes.clear();
   }
@@ -245,6 +264,7 @@ final class ApplyQueue {
     }
     submittedIndex = entries.getLast().index();
     submittedBytes += bytes;
+    memory.setApplying(submittedBytes);
     context.applier.submit(new ApplierWork.Apply(stateMachine.group, entries, proposals, bytes));
     submitHashes();
   }
@@ -266,7 +286,15 @@ final class ApplyQueue {
     readyReads.clear();
   }
 
-  void refuseReads(ErrorCode error, String message) {
+  void countLogMemory() {
+    memory.countLog();
+  }
+
+  /** Ends the pending reads and requests for a hash, and releases the replica's memory. */
+  void close(ErrorCode error, String message) {
+    abandonHashes();
+    memory.close();
+    context.waitingToApply.remove(replica);
     for (ReadyRead read : readyReads) {
       read.batch().calls().forEach(call -> requests.refuse(call, error, message));
     }

@@ -131,7 +131,7 @@ public final class Replica implements Effects {
     this.rollCalls =
         new RollCallResponder(context, core, identity.incarnation(), leaderClock, stateMachine);
     this.requests = new ClientRequests(context, stateMachine, leaderClock);
-    this.applyQueue = new ApplyQueue(context, core, stateMachine, requests, leaderClock);
+    this.applyQueue = new ApplyQueue(context, this, core, stateMachine, requests, leaderClock);
     this.transfers = new ReplicaTransfers(context, this);
     this.cuts = new ReplicaCuts(context, this, requests, applyQueue, leaderClock);
     this.compaction = new ReplicaCompaction(context, this, groupLog, applyQueue);
@@ -537,6 +537,7 @@ public final class Replica implements Effects {
       applyQueue.submit(entries);
     }
     applyQueue.submitReads(term);
+    applyQueue.countLogMemory();
     cuts.advance();
     stateMachine.notifyLoopOnProgress = draining || applyQueue.isBehind();
   }
@@ -592,9 +593,7 @@ public final class Replica implements Effects {
       sender.cancelHeartbeatPause();
     }
     requests.close(error, message);
-    applyQueue.refuseReads(error, message);
-    // End the pending requests for a hash of the state.
-    applyQueue.abandonHashes();
+    applyQueue.close(error, message);
     cuts.close();
   }
 }

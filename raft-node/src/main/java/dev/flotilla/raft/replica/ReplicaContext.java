@@ -9,7 +9,10 @@ import dev.flotilla.raft.apply.SnapshotWorker;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 
 /**
  * The services and state that a node's event loop shares with all of its replicas. Confined to the
@@ -45,6 +48,9 @@ public final class ReplicaContext {
 
   public final ReplyOutbox replies = new ReplyOutbox();
 
+  /** The replicas whose committed entries wait for memory, longest wait first. */
+  final Set<Replica> waitingToApply = new LinkedHashSet<>();
+
   /** The latest status received from each other node. */
   private final Map<Integer, PeerReport> reports = new HashMap<>();
 
@@ -73,6 +79,20 @@ public final class ReplicaContext {
     this.events = events;
     this.wallClocks = new WallClocks(options.node(), clock);
     this.nowNanos = clock.nanoTime();
+  }
+
+  public boolean anyWaitsToApply() {
+    return !waitingToApply.isEmpty();
+  }
+
+  /** Offers free memory to the replicas that wait for it, before the others can take it. */
+  public void resumeApplying() {
+    if (anyWaitsToApply()) {
+      for (Replica replica : List.copyOf(waitingToApply)) {
+        activeReplicas.add(replica);
+        replica.submitCommitted();
+      }
+    }
   }
 
   public void recordReport(int node, PeerReport report) {

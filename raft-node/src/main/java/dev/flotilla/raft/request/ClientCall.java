@@ -5,6 +5,7 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.raft.ClientChannel;
+import dev.flotilla.raft.env.NodeMemory.Account;
 import dev.flotilla.raft.fsm.StateMachine;
 import java.util.List;
 import java.util.Objects;
@@ -20,6 +21,9 @@ import org.jspecify.annotations.Nullable;
  * request needs no knowledge of the other paths.
  */
 public final class ClientCall {
+  /** The heap that a call takes besides its body. */
+  private static final int OVERHEAD_BYTES = 256;
+
   private final ClientChannel channel;
   private final long id;
   private final int group;
@@ -29,6 +33,7 @@ public final class ClientCall {
   private final long minIndex;
   private @Nullable ByteString body;
   private InflightLimit.@Nullable Share inflight;
+  private int reservedBytes;
   private boolean answered;
   private boolean internal;
   private @Nullable Reply replyFields;
@@ -109,8 +114,9 @@ public final class ClientCall {
     return deadlineNanos;
   }
 
+  /** Returns whether the call has timed out, or is a query whose client has left. */
   public boolean isExpired(long nowNanos) {
-    return nowNanos - deadlineNanos >= 0;
+    return nowNanos - deadlineNanos >= 0 || (kind != Kind.COMMAND && channel.isClosed());
   }
 
   /**
@@ -145,6 +151,10 @@ public final class ClientCall {
       throw new IllegalStateException("body of request " + id + " was taken before");
     }
     body = null;
+    if (bytes > OVERHEAD_BYTES && inflight != null && !answered) {
+      inflight.memory().release(account(), bytes);
+      reservedBytes -= bytes;
+    }
     return taken;
   }
 
@@ -153,11 +163,20 @@ public final class ClientCall {
    * the limit is reached.
    */
   public boolean tryAcquire(InflightLimit.Share limit) {
-    if (!limit.tryAdd(bytes)) {
+    if (!limit.tryAdd(bytes, account() == Account.WAITING_READS)) {
       return false;
     }
+    if (!limit.memory().tryReserve(account(), OVERHEAD_BYTES + bytes)) {
+      limit.remove(bytes);
+      return false;
+    }
+    reservedBytes = OVERHEAD_BYTES + bytes;
     inflight = limit;
     return true;
+  }
+
+  private Account account() {
+    return kind == Kind.STALE_QUERY && minIndex > 0 ? Account.WAITING_READS : Account.REQUESTS;
   }
 
   /** Sets fields to merge into the reply if the request succeeds. */
@@ -198,8 +217,10 @@ public final class ClientCall {
       return false;
     }
     answered = true;
+    body = null; // a list of pending calls may keep this one for longer
     if (inflight != null) {
       inflight.remove(bytes);
+      inflight.memory().release(account(), reservedBytes);
     }
     if (replyFields != null && reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
       reply.mergeFrom(replyFields);

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.request;
 
+import dev.flotilla.raft.env.NodeMemory;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -16,10 +17,17 @@ import java.util.concurrent.atomic.AtomicLong;
 public final class InflightLimit {
   private final long capacityBytes;
   private final long minRequestBytes;
+  private final NodeMemory memory;
   private final AtomicLong usedBytes = new AtomicLong();
 
   /** Creates a limit from the maximum number and total size of a single group's requests. */
   public InflightLimit(int maxRequests, long maxBytes) {
+    this(maxRequests, maxBytes, NodeMemory.unlimited());
+  }
+
+  /** Creates a limit whose requests must also fit into the pool. */
+  public InflightLimit(int maxRequests, long maxBytes, NodeMemory memory) {
+    this.memory = memory;
     this.capacityBytes = Math.multiplyExact(2, maxBytes);
     this.minRequestBytes = Math.max(1, maxBytes / maxRequests);
   }
@@ -32,14 +40,17 @@ public final class InflightLimit {
     /**
      * Admits a request if it fits. The request is counted before the check, so that concurrent
      * callers cannot exceed the limit.
+     *
+     * @param waits whether the request waits for a later entry. Such requests leave room for the
+     *     writes that they wait for
      */
-    boolean tryAdd(int size) {
+    boolean tryAdd(int size, boolean waits) {
       long cost = Math.max(size, minRequestBytes);
       // An idle group always admits one request, so that other groups cannot starve it.
       boolean idle = requests.getAndIncrement() == 0;
       long groupBytes = bytes.addAndGet(cost);
       long free = capacityBytes - usedBytes.addAndGet(cost);
-      if (groupBytes <= free || idle) {
+      if (groupBytes + (waits ? groupBytes / 2 : 0) <= free || idle) {
         return true;
       }
       remove(size);
@@ -51,6 +62,10 @@ public final class InflightLimit {
       requests.decrementAndGet();
       bytes.addAndGet(-cost);
       usedBytes.addAndGet(-cost);
+    }
+
+    NodeMemory memory() {
+      return memory;
     }
 
     public int requests() {

@@ -9,6 +9,8 @@ import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.Disk;
+import dev.flotilla.raft.env.NodeMemory;
+import dev.flotilla.raft.env.NodeMemory.Account;
 import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.util.ArrayDeque;
@@ -103,6 +105,7 @@ public final class SnapshotExchange {
 
   private final int self;
   private final Clock clock;
+  private final NodeMemory memory;
   private final Listener listener;
   private final TransferContext context;
   private final Map<Integer, SnapshotStore> stores = new ConcurrentHashMap<>();
@@ -142,7 +145,9 @@ public final class SnapshotExchange {
       Transport transport,
       Options options,
       NodeBudget backgroundBudget,
+      NodeMemory memory,
       Listener listener) {
+    this.memory = memory;
     this.self = self;
     this.clock = clock;
     this.listener = listener;
@@ -226,7 +231,9 @@ public final class SnapshotExchange {
   public void onBulk(int from, BulkMessage message) {
     int size = message.getSerializedSize();
     synchronized (inbox) {
-      if (inbox.size() >= MAX_INBOX_MESSAGES || inboxBytes + size > MAX_INBOX_BYTES) {
+      if (inbox.size() >= MAX_INBOX_MESSAGES
+          || inboxBytes + size > MAX_INBOX_BYTES
+          || !memory.tryReserve(Account.SNAPSHOTS, size)) {
         droppedMessages.incrementAndGet();
         return;
       }
@@ -309,6 +316,7 @@ public final class SnapshotExchange {
       InboundMessage inbound = inbox.poll();
       if (inbound != null) {
         inboxBytes -= inbound.message.getSerializedSize();
+        memory.release(Account.SNAPSHOTS, inbound.message.getSerializedSize());
       }
       return inbound;
     }

@@ -168,7 +168,7 @@ final class ClientService extends ClientGrpc.ClientImplBase {
 
     @Override
     public void onNext(RequestBatch batch) {
-      if (stream.hasEnded()) {
+      if (stream.isClosed()) {
         return;
       }
       if (level < 0 && !admit(batch)) {

@@ -47,7 +47,8 @@ final class ClientStream implements ClientChannel {
     this.account = account;
   }
 
-  boolean hasEnded() {
+  @Override
+  public boolean isClosed() {
     return ended;
   }
 

@@ -8,6 +8,7 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
 import dev.flotilla.proto.raft.v1.RaftMessage;
 import dev.flotilla.raft.core.Member;
 import dev.flotilla.raft.env.NodeLevel;
+import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.raft.env.Transport;
 import io.grpc.BindableService;
 import io.netty.channel.EventLoop;
@@ -73,6 +74,7 @@ public final class GrpcTransport implements Transport {
   private final Handshake handshake;
   private final Network network;
   private final Options options;
+  private final NodeMemory memory;
   private final RandomGenerator random;
   private final TransportStats stats = new TransportStats();
 
@@ -100,12 +102,18 @@ public final class GrpcTransport implements Transport {
    *     which decides which peers are accepted, and which a peer's handshake can raise
    */
   public GrpcTransport(
-      int self, long incarnation, String clusterId, Network network, NodeLevel level) {
+      int self,
+      long incarnation,
+      String clusterId,
+      Network network,
+      NodeLevel level,
+      NodeMemory memory) {
     this(
         new Handshake(self, incarnation, clusterId, level),
         network,
         Options.DEFAULT,
-        RandomGenerator.getDefault());
+        RandomGenerator.getDefault(),
+        memory);
   }
 
   /**
@@ -121,11 +129,21 @@ public final class GrpcTransport implements Transport {
       Network network,
       Options options,
       RandomGenerator random) {
-    this(new Handshake(self, incarnation, clusterId), network, options, random);
+    this(
+        new Handshake(self, incarnation, clusterId),
+        network,
+        options,
+        random,
+        NodeMemory.unlimited());
   }
 
   private GrpcTransport(
-      Handshake handshake, Network network, Options options, RandomGenerator random) {
+      Handshake handshake,
+      Network network,
+      Options options,
+      RandomGenerator random,
+      NodeMemory memory) {
+    this.memory = memory;
     this.handshake = handshake;
     this.network = network;
     this.options = options;
@@ -171,7 +189,8 @@ public final class GrpcTransport implements Transport {
     if (linkContext != null) {
       throw new IllegalStateException("node " + handshake.self() + "'s transport runs already");
     }
-    PeerLink.Shared created = new PeerLink.Shared(handshake, receiver, stats, this::onStreamEnded);
+    PeerLink.Shared created =
+        new PeerLink.Shared(handshake, receiver, stats, memory, this::onStreamEnded);
     linkContext = created;
     dialTargets.forEach((node, address) -> peer(node, created).dial(address));
   }

@@ -2,6 +2,7 @@ package dev.flotilla.raft.transport;
 
 import com.google.protobuf.MessageLite;
 import dev.flotilla.proto.raft.v1.Hello;
+import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.raft.env.Transport.Receiver;
 import io.grpc.Status;
 import io.grpc.stub.CallStreamObserver;
@@ -38,7 +39,11 @@ final class PeerLink<M extends MessageLite> {
    *     lock
    */
   record Shared(
-      Handshake handshake, Receiver receiver, TransportStats stats, IntConsumer streamEnded) {}
+      Handshake handshake,
+      Receiver receiver,
+      TransportStats stats,
+      NodeMemory memory,
+      IntConsumer streamEnded) {}
 
   private final int peer;
 
@@ -117,7 +122,8 @@ final class PeerLink<M extends MessageLite> {
    */
   synchronized Incoming newStream(EventLoop loop, boolean dialed) {
     openStreams++;
-    return new Incoming(new PeerStream<>(type, loop, bufferBytes, shared.stats), dialed);
+    return new Incoming(
+        new PeerStream<>(type, loop, bufferBytes, shared.stats, shared.memory), dialed);
   }
 
   /** Returns whether no stream is open, whether established or not. */

@@ -2,6 +2,8 @@ package dev.flotilla.raft.transport;
 
 import com.google.protobuf.MessageLite;
 import dev.flotilla.net.Network;
+import dev.flotilla.raft.env.NodeMemory;
+import dev.flotilla.raft.env.NodeMemory.Account;
 import io.grpc.Status;
 import io.grpc.stub.CallStreamObserver;
 import io.netty.channel.EventLoop;
@@ -24,13 +26,16 @@ final class PeerStream<M extends MessageLite> {
   private final EventLoop loop;
   private final long maxBytes;
   private final TransportStats stats;
+  private final NodeMemory memory;
   private final ConcurrentLinkedQueue<M> queue = new ConcurrentLinkedQueue<>();
   private final AtomicLong queuedBytes = new AtomicLong();
   private final AtomicBoolean drainScheduled = new AtomicBoolean();
   private volatile boolean ended;
   private @Nullable CallStreamObserver<M> out;
 
-  PeerStream(StreamType<M> type, EventLoop loop, long maxBytes, TransportStats stats) {
+  PeerStream(
+      StreamType<M> type, EventLoop loop, long maxBytes, TransportStats stats, NodeMemory memory) {
+    this.memory = memory;
     this.type = type;
     this.loop = loop;
     this.maxBytes = maxBytes;
@@ -62,7 +67,8 @@ final class PeerStream<M extends MessageLite> {
     if (ended) {
       return false;
     }
-    if (queuedBytes.addAndGet(size) > maxBytes) {
+    long before = queuedBytes.getAndAdd(size);
+    if (before + size > maxBytes || !memory.tryReserve(Account.PEERS_OUT, size, before)) {
       queuedBytes.addAndGet(-size);
       return false;
     }
@@ -88,6 +94,7 @@ final class PeerStream<M extends MessageLite> {
       }
       int size = message.getSerializedSize();
       queuedBytes.addAndGet(-size);
+      memory.release(Account.PEERS_OUT, size);
       out.onNext(message);
       stats.recordSent(type.count(message), size);
     }
@@ -104,6 +111,7 @@ final class PeerStream<M extends MessageLite> {
 
   private void discard() {
     for (M message = queue.poll(); message != null; message = queue.poll()) {
+      memory.release(Account.PEERS_OUT, message.getSerializedSize());
       stats.recordDropped(type.count(message));
     }
   }

@@ -21,6 +21,16 @@ public final class RecordingClient implements ClientChannel {
   private final List<Reply> unflushed = new ArrayList<>();
   private long nextId = 1;
   private int flushes;
+  private volatile boolean closed;
+
+  public void leave() {
+    closed = true;
+  }
+
+  @Override
+  public boolean isClosed() {
+    return closed;
+  }
 
   @Override
   public synchronized void reply(Reply reply) {

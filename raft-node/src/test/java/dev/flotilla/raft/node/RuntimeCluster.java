@@ -17,6 +17,7 @@ import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.ManualClock;
+import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.raft.env.SeededStreams;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.log.BackgroundWork;
@@ -37,6 +38,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
@@ -58,6 +60,7 @@ final class RuntimeCluster implements AutoCloseable {
     final int id;
     SimulatedDisk disk = new SimulatedDisk();
     final Membership founders;
+    NodeMemory memory = NodeMemory.unlimited();
     boolean isNew = true;
     final List<String> fatal = new ArrayList<>();
     final Map<Integer, RegisterMachine> machines = new TreeMap<>();
@@ -104,6 +107,7 @@ final class RuntimeCluster implements AutoCloseable {
   WalOptions walOptions = new WalOptions(16 << 10);
   RaftOptions raft = RaftOptions.DEFAULT;
   SnapshotExchange.Options snapshots = new SnapshotExchange.Options(1 << 10, 4, 0, 2_000_000_000L);
+  Supplier<NodeMemory> memory = NodeMemory::unlimited;
   int maxCommandBytes = 64 << 10;
   boolean genesis;
 
@@ -217,12 +221,14 @@ final class RuntimeCluster implements AutoCloseable {
         groups.stream().map(group -> spec(id, group, node.founders, node.isNew)).toList();
     NodeOptions options =
         new NodeOptions(id, "n" + id, "test", addresses, raft, walOptions, snapshots, limits);
+    node.memory = memory.get();
     NodeEnvironment env =
         new NodeEnvironment(
             clockOf(node),
             syncNanos == 0 ? node.disk : slow(Disk.class, node.disk),
             network.port(id),
-            new SeededStreams(seed * 1_000_003 + id * 1_009L + node.lives));
+            new SeededStreams(seed * 1_000_003 + id * 1_009L + node.lives),
+            node.memory);
     node.assembly =
         NodeRecovery.recover(
             options,

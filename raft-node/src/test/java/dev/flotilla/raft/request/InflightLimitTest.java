@@ -10,7 +10,7 @@ final class InflightLimitTest {
   /** Adds requests until one is refused; returns how many were taken. */
   private static int fill(InflightLimit.Share share, int size) {
     int taken = 0;
-    while (share.tryAdd(size)) {
+    while (share.tryAdd(size, /* waits= */ false)) {
       taken++;
     }
     return taken;

@@ -8,6 +8,7 @@ import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFile;
 import dev.flotilla.raft.env.ManualClock;
+import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
@@ -87,7 +88,15 @@ final class SnapshotFleet {
       this.id = id;
       this.disk = disk;
       exchange =
-          new SnapshotExchange(id, disk, clock, new FleetTransport(id), options, budget, this);
+          new SnapshotExchange(
+              id,
+              disk,
+              clock,
+              new FleetTransport(id),
+              options,
+              budget,
+              NodeMemory.unlimited(),
+              this);
       for (int group : groups) {
         SnapshotStore store = new SnapshotStore(disk, "g" + group, group);
         stores.put(group, store);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.proto.raft.v1.Hello;
 import dev.flotilla.proto.raft.v1.MessageBatch;
+import dev.flotilla.raft.env.NodeMemory;
 import io.grpc.Status;
 import io.grpc.stub.CallStreamObserver;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -22,7 +23,12 @@ final class PeerLinkTest {
           2,
           new StreamType.Messages(),
           1 << 20,
-          new PeerLink.Shared(handshake, new RecordingReceiver(), new TransportStats(), _ -> {}),
+          new PeerLink.Shared(
+              handshake,
+              new RecordingReceiver(),
+              new TransportStats(),
+              NodeMemory.unlimited(),
+              _ -> {}),
           () -> events.add("up"),
           () -> events.add("down"),
           _ -> {});

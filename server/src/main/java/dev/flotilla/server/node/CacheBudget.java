@@ -1,35 +1,60 @@
 package dev.flotilla.server.node;
 
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.kv.KvMemory;
+import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.raft.env.NodeMemory;
+import dev.flotilla.raft.env.NodeMemory.Account;
 import dev.flotilla.server.config.ClusterConfig;
 import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Divides a heap budget among the replicas of a process. Each replica uses its allocation twice:
- * for its write-back cache, and for its in-memory history of recent changes.
+ * Divides a heap budget among the replicas of a process, and counts them in the resident accounts
+ * of its {@link NodeMemory}. A replica's <i>allocation</i> determines the sizes of its write-back
+ * cache and of its {@linkplain KvMemory tables}, which take about three times as much together.
  *
  * <p>An allocation cannot shrink while its replica is open. The replicas that are known at startup
- * therefore share the whole budget, and replicas added later may overcommit it to 150%, each taking
- * at most a quarter of what remains. This class is thread-safe.
+ * therefore share the whole budget, or as much of it as the pool holds. Replicas added later may
+ * overcommit it to 150%, each taking at most a quarter of what remains. This class is thread-safe.
  */
 public final class CacheBudget {
+  /** The heap of an open replica without its caches, most of it in tables by slot. */
+  private static final int REPLICA_BYTES = 280 << 10;
+
   private static final int MIN_BYTES = 256 << 10;
+
+  /** The least allocation where the pool does not hold {@link #MIN_BYTES} for each replica. */
+  private static final int CROWDED_MIN_BYTES = 32 << 10;
+
   private static final int MAX_BYTES = 256 << 20;
+
+  /** What later replicas leave, so that sixteen more fit with the least allocation. */
+  private static final int SPARE_BYTES = 16 * (REPLICA_BYTES + 4 * CROWDED_MIN_BYTES);
 
   private record Replica(int node, int group) {}
 
+  private record Allocation(GroupKind kind, int bytes) {
+    long heapBytes() {
+      return WriteBackEngine.heapBytes(writeBackBytes(kind, bytes))
+          + (kind == GroupKind.KV ? KvMemory.of(bytes).bytes() : 0);
+    }
+  }
+
   private final long budgetBytes;
-  private final Map<Replica, Integer> initialShares = new HashMap<>();
-  private final Map<Replica, Integer> lateAllocations = new HashMap<>();
+  private final NodeMemory pool;
+  private final Map<Replica, ClusterConfig.Group> initial = new HashMap<>();
+  private final Map<Replica, Allocation> allocations = new HashMap<>();
   private int totalInitialShares;
 
-  CacheBudget(long budgetBytes) {
+  CacheBudget(long budgetBytes, NodeMemory pool) {
     this.budgetBytes = budgetBytes;
+    this.pool = pool;
   }
 
   /** Registers a replica that is known at startup. Must be called before any replica is opened. */
   synchronized void register(int node, ClusterConfig.Group group) {
-    initialShares.put(new Replica(node, group.id()), shares(group));
+    initial.put(new Replica(node, group.id()), group);
     totalInitialShares += shares(group);
   }
 
@@ -38,30 +63,71 @@ public final class CacheBudget {
    * same value.
    */
   synchronized int allocate(int node, ClusterConfig.Group group) {
+    allocateInitial();
     Replica replica = new Replica(node, group.id());
-    if (initialShares.containsKey(replica)) {
-      return initialBytes(shares(group));
-    }
-    if (!lateAllocations.containsKey(replica)) {
-      long allocated =
-          initialShares.values().stream().mapToLong(this::initialBytes).sum()
-              + lateAllocations.values().stream().mapToLong(Integer::longValue).sum();
+    Allocation allocation = allocations.get(replica);
+    if (allocation == null) {
+      long allocated = allocations.values().stream().mapToLong(Allocation::bytes).sum();
+      long resident = pool.used(Account.CACHES) + pool.used(Account.REPLICAS);
+      long free = (pool.limit(Account.CACHES) - SPARE_BYTES - resident) / 3;
       long fairShare =
           budgetBytes * shares(group) / Math.max(1, totalInitialShares + shares(group));
-      long quarter = (budgetBytes + budgetBytes / 2 - allocated) / 4;
-      lateAllocations.put(replica, Math.clamp(Math.min(fairShare, quarter), MIN_BYTES, MAX_BYTES));
+      long quarter = Math.min(budgetBytes + budgetBytes / 2 - allocated, free) / 4;
+      int least = free >= MIN_BYTES ? MIN_BYTES : CROWDED_MIN_BYTES;
+      allocation =
+          new Allocation(group.kind(), Math.clamp(Math.min(fairShare, quarter), least, MAX_BYTES));
+      add(replica, allocation);
     }
-    return lateAllocations.getOrDefault(replica, MIN_BYTES);
+    return allocation.bytes();
+  }
+
+  /** Lowers the budget until the initial replicas leave a tenth of their memory to later ones. */
+  private void allocateInitial() {
+    long room = pool.limit(Account.CACHES) / 10 * 9 - (long) initial.size() * REPLICA_BYTES;
+    long budget = budgetBytes;
+    while (budget > CROWDED_MIN_BYTES && initialHeapBytes(budget) > room) {
+      budget -= budget / 64;
+    }
+    for (Map.Entry<Replica, ClusterConfig.Group> replica : initial.entrySet()) {
+      add(replica.getKey(), initialAllocation(replica.getValue(), budget));
+    }
+    initial.clear();
+  }
+
+  private long initialHeapBytes(long budget) {
+    return initial.values().stream()
+        .mapToLong(group -> initialAllocation(group, budget).heapBytes())
+        .sum();
+  }
+
+  private Allocation initialAllocation(ClusterConfig.Group group, long budget) {
+    int least = Math.clamp(budget / initial.size(), CROWDED_MIN_BYTES, MIN_BYTES);
+    long bytes = budget * shares(group) / Math.max(1, totalInitialShares);
+    return new Allocation(group.kind(), Math.clamp(bytes, least, MAX_BYTES));
+  }
+
+  private void add(Replica replica, Allocation allocation) {
+    allocations.put(replica, allocation);
+    pool.add(Account.CACHES, allocation.heapBytes());
+    pool.add(Account.REPLICAS, REPLICA_BYTES);
   }
 
   /** Releases the allocation of a deleted replica. */
   synchronized void release(int node, int group) {
-    initialShares.remove(new Replica(node, group));
-    lateAllocations.remove(new Replica(node, group));
+    allocateInitial();
+    Allocation allocation = allocations.remove(new Replica(node, group));
+    if (allocation != null) {
+      pool.release(Account.CACHES, allocation.heapBytes());
+      pool.release(Account.REPLICAS, REPLICA_BYTES);
+    }
   }
 
-  private int initialBytes(int shares) {
-    return Math.clamp(budgetBytes * shares / Math.max(1, totalInitialShares), MIN_BYTES, MAX_BYTES);
+  /**
+   * Returns the size of a replica's write-back cache. The history of a {@code KV} replica rounds
+   * the allocation down to a power of two, and the cache gets the remainder in addition.
+   */
+  static int writeBackBytes(GroupKind kind, int allocation) {
+    return kind == GroupKind.KV ? 2 * allocation - Integer.highestOneBit(allocation) : allocation;
   }
 
   /**

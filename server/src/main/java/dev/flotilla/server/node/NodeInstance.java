@@ -100,7 +100,12 @@ public final class NodeInstance {
       NodeDirectory directory = NodeDirectory.open(config, self, disk, random, shared.engines());
       GrpcTransport transport =
           new GrpcTransport(
-              self.id(), directory.incarnation(), config.clusterId(), network, directory.level());
+              self.id(),
+              directory.incarnation(),
+              config.clusterId(),
+              network,
+              directory.level(),
+              shared.memory());
       // MoveBreakpoint lets a test pause a slot migration at a chosen step.
       NodeChaos faults =
           chaos ? new NodeChaos(new PartitionableTransport(transport), new MoveBreakpoint()) : null;
@@ -117,7 +122,11 @@ public final class NodeInstance {
       List<ReplicaSpec> replicas = groups.startupReplicas(layoutTracker);
       NodeEnvironment env =
           new NodeEnvironment(
-              new SystemClock(), disk, faults == null ? transport : faults.transport(), random);
+              new SystemClock(),
+              disk,
+              faults == null ? transport : faults.transport(),
+              random,
+              shared.memory());
       try {
         node =
             cleanup.add(
@@ -181,6 +190,7 @@ public final class NodeInstance {
               stateMachines,
               server,
               network,
+              shared.memory(),
               security,
               health,
               placementMeters,

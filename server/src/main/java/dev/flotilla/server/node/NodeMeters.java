@@ -10,6 +10,7 @@ import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeMetrics;
+import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.raft.transport.NodeServer;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
@@ -36,6 +37,7 @@ record NodeMeters(
     StateMachines machines,
     NodeServer server,
     Network network,
+    NodeMemory memory,
     SecurityMeters security,
     NodeHealthSource health,
     PlacementMeters placement,
@@ -46,6 +48,7 @@ record NodeMeters(
     MetricsPage page = MetricsPage.of(self.name());
     addNodeMetrics(page, metrics);
     addConnectionMetrics(page);
+    addMemoryMetrics(page);
     moves.addTo(page);
     locks.addTo(page);
     health.addTo(page);
@@ -101,6 +104,23 @@ record NodeMeters(
     File directory = self.directory().toFile();
     page.gauge("disk_usable_bytes", "Free space on the node's disk.", directory.getUsableSpace());
     page.gauge("disk_total_bytes", "Size of the node's disk.", directory.getTotalSpace());
+  }
+
+  private void addMemoryMetrics(MetricsPage page) {
+    for (NodeMemory.Account account : NodeMemory.Account.values()) {
+      String name = account.name().toLowerCase(Locale.ROOT);
+      addAccount(page, name, memory.used(account), memory.limit(account));
+    }
+    addAccount(page, "replies", network.replies().heldBytes(), network.replies().maxBytes());
+  }
+
+  private static void addAccount(MetricsPage page, String name, long bytes, long limitBytes) {
+    MetricsPage account = page.withLabel("account", name);
+    account.gauge("node_memory_bytes", "Heap that an account holds in the node's process.", bytes);
+    account.gauge(
+        "node_memory_limit_bytes",
+        "Heap that an account may hold. The accounts share memory, so their limits do not add up.",
+        limitBytes);
   }
 
   private void addConnectionMetrics(MetricsPage page) {

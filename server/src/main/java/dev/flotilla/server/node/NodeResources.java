@@ -5,6 +5,7 @@ import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import org.slf4j.LoggerFactory;
  * @param flushes runs the background flushes of the write-back caches, in which replicas buffer
  *     writes before RocksDB
  * @param reclaims reclaims the disk space of deleted records
+ * @param memory the heap that all groups share
  * @param caches the heap budget of the write-back caches
  * @param largeValues the cache of recently written large values, from which watch events get their
  *     values
@@ -38,6 +40,7 @@ public record NodeResources(
     RocksDbResources engines,
     ExecutorService flushes,
     ExecutorService reclaims,
+    NodeMemory memory,
     CacheBudget caches,
     LargeValues largeValues)
     implements AutoCloseable {
@@ -57,6 +60,17 @@ public record NodeResources(
    */
   public static NodeResources create(ClusterConfig config, List<ClusterConfig.Node> nodes)
       throws IOException {
+    return create(config, nodes, ProcessSize.current().poolBytes());
+  }
+
+  /** Creates the resources of nodes that share their heap with a balancer. */
+  public static NodeResources createBesideBalancer(
+      ClusterConfig config, List<ClusterConfig.Node> nodes) throws IOException {
+    return create(config, nodes, ProcessSize.current().poolBytes() / 3 * 2);
+  }
+
+  private static NodeResources create(
+      ClusterConfig config, List<ClusterConfig.Node> nodes, long poolBytes) throws IOException {
     List<Path> libraryDirectories = new ArrayList<>();
     String installed = System.getProperty("flotilla.native");
     if (installed != null) {
@@ -75,7 +89,8 @@ public record NodeResources(
     // The layout is the assignment of groups to nodes, as last cached in the nodes' data
     // directories.
     ClusterConfig lastKnown = CurrentLayout.lastKnown(config, nodes).config();
-    CacheBudget caches = new CacheBudget(size.cacheBytes());
+    NodeMemory memory = new NodeMemory(poolBytes);
+    CacheBudget caches = new CacheBudget(size.cacheBytes(), memory);
     int replicas = 0;
     for (ClusterConfig.Node node : nodes) {
       for (ClusterConfig.Group group : lastKnown.groupsOf(node)) {
@@ -85,10 +100,11 @@ public record NodeResources(
     }
     RocksDbResources engines = new RocksDbResources(size.rocksDbOptions());
     return new NodeResources(
-        new Network(size.eventLoops(nodes.size())),
+        new Network(size.eventLoops(nodes.size()), size.networkBufferBytes()),
         engines,
         flushes(size.flushThreads(), replicas + MAX_ADDED_REPLICAS),
         reclaims(engines, nodes.getFirst().id()),
+        memory,
         caches,
         largeValues(size));
   }

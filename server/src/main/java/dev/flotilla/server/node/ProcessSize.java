@@ -1,6 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.kv.engine.RocksDbResources;
+import dev.flotilla.raft.env.NodeMemory;
 import java.util.Properties;
 
 /**
@@ -40,6 +41,15 @@ public record ProcessSize(
    */
   private static final long RESERVED_HEAP_BYTES = 96 * MIB;
 
+  /** The heap of an idle process without replicas: mostly classes, descriptors and metrics. */
+  private static final long BASE_HEAP_BYTES = 12 * MIB;
+
+  /** The least of the network's two limits, and of the working memory: a few largest messages. */
+  private static final long MIN_BUFFER_BYTES = 16 * MIB;
+
+  /** Each thread that applies entries may hold a few copies of a large value. */
+  private static final long HEAP_BYTES_PER_APPLY_THREAD = 32 * MIB;
+
   private static final long MIN_CACHE_BYTES = 8 * MIB;
 
   private static final long MIN_ENGINE_BYTES = 48 * MIB;
@@ -64,6 +74,35 @@ public record ProcessSize(
     return Math.min(
         heapBytes / CACHE_HEAP_DIVISOR,
         Math.max(MIN_CACHE_BYTES, (heapBytes - RESERVED_HEAP_BYTES) / 2));
+  }
+
+  /**
+   * Returns the size of the pool, {@link NodeMemory}, which holds what grows with the groups, the
+   * peers or the requests.
+   */
+  long poolBytes() {
+    return heapBytes - heapBytesOutsidePool();
+  }
+
+  /**
+   * Adds up the rest of a node's heap. Partial messages are in direct memory, and the garbage
+   * collector may drop the large values that watches read.
+   */
+  long heapBytesOutsidePool() {
+    // An estimate of the copies that exist while entries are written and applied, queries are
+    // answered, or the log is read at startup.
+    long workingBytes = Math.max(MIN_BUFFER_BYTES, heapBytes / 12);
+    long unreadReplyBytes = networkBufferBytes();
+    return BASE_HEAP_BYTES + workingBytes + unreadReplyBytes + NodeMemory.OVERDRAFT_BYTES;
+  }
+
+  /**
+   * Returns the limit of unread replies, and also that of partially received requests. Both may be
+   * in direct memory, of which they leave half to the log's buffer and the peers' connections.
+   */
+  long networkBufferBytes() {
+    long bytes = directBytes == 0 ? heapBytes / 8 : Math.min(heapBytes / 8, directBytes / 4);
+    return Math.max(MIN_BUFFER_BYTES, bytes);
   }
 
   /**
@@ -105,7 +144,9 @@ public record ProcessSize(
    * the threads start only when others are blocked on the disk.
    */
   int applyThreads() {
-    return memoryBytes == 0 ? 2 : Math.clamp(cores, 4, 32);
+    return memoryBytes == 0
+        ? 2
+        : Math.clamp(Math.min(cores, heapBytes / HEAP_BYTES_PER_APPLY_THREAD), 4, 32);
   }
 
   /**

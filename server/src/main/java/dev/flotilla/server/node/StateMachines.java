@@ -1,7 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.client.ring.SlotTable;
-import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.kv.KvMemory;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
@@ -14,6 +14,7 @@ import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.env.NioDisk;
+import dev.flotilla.raft.env.NodeMemory.Account;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Tuning;
@@ -87,9 +88,11 @@ final class StateMachines {
                         slots.ranges(group.id()),
                         settings,
                         featureLevel),
-                    shared.caches().allocate(node, group),
-                    // Caches the large values that watchers have yet to read.
-                    shared.largeValues());
+                    KvMemory.of(shared.caches().allocate(node, group)),
+                    new KvMemory.Shared(
+                        shared.largeValues(),
+                        bytes -> shared.memory().tryReserve(Account.RESERVATIONS, bytes),
+                        bytes -> shared.memory().release(Account.RESERVATIONS, bytes)));
             case MVCC ->
                 new MvccStateMachine(
                     engine(group, directory, MvccStateMachine.SCANNED_PREFIX),
@@ -109,19 +112,8 @@ final class StateMachines {
     return new WriteBackEngine(
         new RocksDbEngine(disk.root(), directory, shared.engines(), staggerIndex(group)),
         shared.flushes(),
-        writeBackBytes(group),
+        CacheBudget.writeBackBytes(group.kind(), shared.caches().allocate(node, group)),
         scannedPrefix);
-  }
-
-  /**
-   * Returns the size of a replica's write-back cache. The process's cache memory is divided into
-   * shares. An {@code MVCC} replica gets one. A {@code KV} replica gets two, for the cache and for
-   * its in-memory history of recent changes. The history rounds its share down to a power of two,
-   * and the cache gets the remainder.
-   */
-  private int writeBackBytes(ClusterConfig.Group group) {
-    int share = shared.caches().allocate(node, group);
-    return group.kind() == GroupKind.KV ? 2 * share - Integer.highestOneBit(share) : share;
   }
 
   /**

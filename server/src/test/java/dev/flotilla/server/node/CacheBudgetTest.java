@@ -3,6 +3,7 @@ package dev.flotilla.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.server.config.ClusterConfig;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -17,7 +18,7 @@ final class CacheBudgetTest {
 
   @Test
   void laterReplicasStayWithinTheHeapAndGiveTheirPartBack() {
-    CacheBudget budget = new CacheBudget(BUDGET);
+    CacheBudget budget = new CacheBudget(BUDGET, NodeMemory.unlimited());
     budget.register(1, group(1));
     assertThat(budget.allocate(1, group(1))).isEqualTo(BUDGET);
     int first = budget.allocate(1, group(2));

@@ -1,0 +1,53 @@
+package dev.flotilla.raft.env;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.raft.env.NodeMemory.Account;
+import java.util.Arrays;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+final class NodeMemoryTest {
+  private static final int MIB = 1 << 20;
+
+  private final NodeMemory memory = new NodeMemory(0);
+
+  /** Reserves for one holder until that is refused, and returns what it got. */
+  private long fill(Account account, int bytes) {
+    long held = 0;
+    while (memory.tryReserve(account, bytes)) {
+      held += bytes;
+    }
+    return held;
+  }
+
+  @Test
+  void whateverClientsHoldTheLargestEntryCanBeReplicated() {
+    for (Account account : List.of(Account.REQUESTS, Account.WAITING_READS, Account.RESERVATIONS)) {
+      fill(account, 20 << 10);
+    }
+    for (Account account : List.of(Account.PEERS_IN, Account.PEERS_OUT, Account.SNAPSHOTS)) {
+      assertThat(memory.tryReserve(account, 5 * MIB)).isTrue();
+      memory.release(account, 5 * MIB);
+    }
+  }
+
+  @Test
+  void fullQueuesStillTakeHeartbeatsAndStayWithinTheOverdraft() {
+    fill(Account.PEERS_OUT, MIB);
+    assertThat(fill(Account.REQUESTS, 300)).isPositive();
+    assertThat(fill(Account.PEERS_IN, 100)).isPositive();
+
+    assertThat(Arrays.stream(Account.values()).mapToLong(memory::used).sum())
+        .isLessThanOrEqualTo(memory.queueLimit() + NodeMemory.OVERDRAFT_BYTES);
+  }
+
+  @Test
+  void aPeerThatDoesNotReadLeavesHalfToTheOthers() {
+    long held = 0;
+    while (memory.tryReserve(Account.PEERS_OUT, MIB, held)) {
+      held += MIB;
+    }
+    assertThat(held).isEqualTo(memory.queueLimit() / 2);
+  }
+}
