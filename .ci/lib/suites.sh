@@ -24,6 +24,7 @@ read_suites() {
     usual_seconds[$name]=$seconds
     tools_of[$name]=$(expand "$tools")
     files_of[$name]="" options_of[$name]=""
+    [[ "$rest" != *@* ]] || rest=$(expand "$rest")
     [[ "$rest" =~ (^| )[A-Z] ]] || rest="$name $rest"
     for word in $rest; do
       if [[ "$word" == -* ]]; then

@@ -19,7 +19,7 @@ record Suite(String name, String area, List<String> classes, List<String> option
       } else if (!line.isBlank() && !line.startsWith("#") && !line.startsWith("@")) {
         List<String> words = List.of(line.strip().split("\\s+"));
         List<String> rest = words.subList(FIXED_COLUMNS, words.size());
-        List<String> named = rest.stream().filter(word -> !word.startsWith("-")).toList();
+        List<String> named = rest.stream().filter(word -> word.matches("[A-Z].*")).toList();
         suites.add(
             new Suite(
                 words.getFirst(),
