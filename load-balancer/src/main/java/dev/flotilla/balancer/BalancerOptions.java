@@ -36,7 +36,6 @@ import org.jspecify.annotations.Nullable;
  * @param network existing event loops to share, or null to create new ones
  * @param eventLoops the number of event loops that serve connections; if it exceeds one, {@code
  *     network} is ignored
- * @param cacheBytes the heap memory for caching keys and values in the balancer
  */
 public record BalancerOptions(
     Layout cluster,
@@ -56,5 +55,4 @@ public record BalancerOptions(
     @Nullable String grafana,
     MeterBinder process,
     @Nullable Network network,
-    int eventLoops,
-    long cacheBytes) {}
+    int eventLoops) {}

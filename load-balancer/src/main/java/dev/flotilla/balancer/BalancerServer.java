@@ -57,6 +57,8 @@ import dev.flotilla.control.source.GrpcClusterSource;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.LocalHost;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.Tasks;
@@ -136,7 +138,8 @@ public final class BalancerServer implements AutoCloseable {
     Layout cluster = options.cluster();
     Network network = options.network();
     if (network == null || options.eventLoops() > 1) {
-      network = new Network(options.eventLoops());
+      network =
+          new Network(options.eventLoops(), options.limits().memory().limit(Account.GRPC) / 2);
       closers.push(network::close);
     }
     Credentials credentials = options.http().credentials();
@@ -169,18 +172,6 @@ public final class BalancerServer implements AutoCloseable {
     // Let them finish before the connections close.
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
-    // Each event loop has a separate read cache.
-    CacheLoops readCaches =
-        new CacheLoops(
-            options.eventLoops(),
-            network,
-            router,
-            connections,
-            environment,
-            options.cacheBytes(),
-            new CacheMetrics(registry));
-    closers.push(readCaches::close);
-    router.setReadCaches(readCaches);
     LayoutMetrics layoutMetrics = new LayoutMetrics(registry, cluster, router::breakers);
     router.onChange(layout -> {
       requestMetrics.updateGroups(
@@ -258,6 +249,21 @@ public final class BalancerServer implements AutoCloseable {
             createJwtVerifier(options.jwt(), closers));
     AdmissionControl admission =
         new AdmissionControl(router, options.limits(), access, audit, registry);
+    MemoryPool memory = admission.memory();
+    MemoryMetrics.register(memory, network, registry);
+    // Each event loop has a separate read cache.
+    CacheLoops readCaches =
+        new CacheLoops(
+            options.eventLoops(),
+            network,
+            router,
+            connections,
+            environment,
+            memory,
+            new CacheMetrics(registry));
+    closers.push(readCaches::close);
+    router.setReadCaches(readCaches);
+
     Consumer<MetaCopy> onMetadata =
         copy -> {
           ClusterState.valueLimitOf(copy).ifPresent(admission::updateValueLimit);
@@ -274,7 +280,7 @@ public final class BalancerServer implements AutoCloseable {
             id -> router.layout().group(id).map(GroupView::name).orElse("")));
     admission.recorder().addListener(loadCollector);
     // Serves clients' key watches from one shared change feed per group.
-    KeyFeeds changeFeeds = new KeyFeeds(router, router, environment, network.nextLoop());
+    KeyFeeds changeFeeds = new KeyFeeds(router, router, environment, network.nextLoop(), memory);
     OperatorServices operator =
         new OperatorServices(
             admin,
@@ -334,7 +340,8 @@ public final class BalancerServer implements AutoCloseable {
               access,
               environment,
               network.nextLoop(),
-              network);
+              network,
+              memory);
       EtcdServer server =
           EtcdServer.start(
               etcd.http(), services, services.definitions(), admission, network, registry);

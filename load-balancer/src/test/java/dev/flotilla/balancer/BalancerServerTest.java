@@ -342,8 +342,7 @@ final class BalancerServerTest {
             null,
             _ -> {},
             shared,
-            1,
-            1 << 20));
+            1));
   }
 
   private void awaitReady(BalancerServer balancer) {

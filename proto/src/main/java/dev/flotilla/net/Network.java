@@ -210,6 +210,11 @@ public final class Network implements AutoCloseable {
     return connectionLimit.refused();
   }
 
+  /** Returns the bytes of unread replies and partially received messages. */
+  public long bufferedBytes() {
+    return replies.heldBytes() + partialMessages.heldBytes();
+  }
+
   /** Returns the memory budget for unread replies, which all of this network's servers share. */
   public ReplyBudget replies() {
     return replies;

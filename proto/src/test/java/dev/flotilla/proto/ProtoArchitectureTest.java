@@ -21,6 +21,7 @@ final class ProtoArchitectureTest {
           .withImportOption(new ImportOption.DoNotIncludeTests())
           .withImportOption(file -> !file.matches(BULK))
           .importPackages(
+              "dev.flotilla.memory",
               "dev.flotilla.net",
               "dev.flotilla.proto",
               "dev.flotilla.range",

@@ -1,5 +1,7 @@
 package dev.flotilla.redis;
 
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.geo.GeoCommands;
 import dev.flotilla.redis.hash.FieldExpiryCommands;
@@ -24,16 +26,24 @@ import dev.flotilla.redis.string.CommonSubsequence;
 import dev.flotilla.redis.string.ConditionalWrites;
 import dev.flotilla.redis.string.StringCommands;
 import dev.flotilla.redis.zset.ZSetCommands;
+import java.util.concurrent.Executor;
 
 /** Registers all families of Redis commands in one command table. */
 public final class RedisCommands {
   private RedisCommands() {}
 
+  /** Returns a table builder for use outside a balancer, whose caches have their own memory. */
+  public static CommandTable.Builder builder() {
+    return builder(new MemoryPool(MemoryPlan.SMALLEST), Runnable::run);
+  }
+
   /**
    * Returns a table builder with all commands of this module. The balancer's Redis server adds the
    * commands that need access to its connections.
+   *
+   * @param loop where the caches of scripts shrink when memory is short
    */
-  public static CommandTable.Builder builder() {
+  public static CommandTable.Builder builder(MemoryPool memory, Executor loop) {
     CommandTable.Builder table = CommandTable.builder();
     // Strings and keys
     StringCommands.register(table);
@@ -58,8 +68,8 @@ public final class RedisCommands {
     SortCommands.register(table);
 
     // Scripts
-    ScriptCommands.register(table);
-    FunctionCommands.register(table);
+    ScriptCommands.register(table, memory, loop);
+    FunctionCommands.register(table, memory, loop);
 
     // Sessions and messages
     PubSubCommands.register(table);

@@ -67,6 +67,9 @@ public record DirectFeeds(
         undelivered = null;
         cursor = batch.cursor();
         deliver(batch);
+      } else if (!filter.equals(EventFilter.NONE)) {
+        // A balancer may have thousands of filtered watches, and cannot keep a page for each.
+        undelivered = null;
       }
       if (!closed && !reading && undelivered == null && subscriber.isReady()) {
         read();

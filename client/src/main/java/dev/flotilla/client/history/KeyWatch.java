@@ -2,6 +2,7 @@ package dev.flotilla.client.history;
 
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.scan.EpochRound;
@@ -126,6 +127,8 @@ public final class KeyWatch {
    */
   private @Nullable EpochRound<MvccAnswer> positionQuery;
 
+  private RouterEnvironment.Cancellable nextProgress = () -> {};
+
   private boolean begun;
   private boolean closed;
 
@@ -158,7 +161,7 @@ public final class KeyWatch {
       } else {
         loop.after(START_TIMEOUT_NANOS, findPosition(this::report)::stop);
       }
-      loop.after(PROGRESS_NANOS, this::reportProgress);
+      scheduleProgress();
     });
   }
 
@@ -468,6 +471,11 @@ public final class KeyWatch {
     }
   }
 
+  private void scheduleProgress() {
+    nextProgress =
+        loop.environment().timer().after(PROGRESS_NANOS, () -> loop.execute(this::reportProgress));
+  }
+
   private void reportProgress() {
     if (closed) {
       return;
@@ -479,7 +487,7 @@ public final class KeyWatch {
     if (listener.isReady()) {
       progress.run(this::report);
     }
-    loop.after(PROGRESS_NANOS, this::reportProgress);
+    scheduleProgress();
   }
 
   /** Reports the position as soon as it reaches {@code awaited}. May be called by any thread. */
@@ -554,6 +562,7 @@ public final class KeyWatch {
 
   private void end() {
     closed = true;
+    nextProgress.cancel(); // the timer would keep the listener, and its connection, in memory
     watches.unregister(this);
     closeGroupWatches();
     if (positionQuery != null) {

@@ -10,6 +10,9 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.ValueReader;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.SharedBuffers;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.ValueLimits;
@@ -17,6 +20,8 @@ import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;
 import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -32,15 +37,6 @@ public final class AdmissionControl {
    */
   public static final int SMALL_BYTES = KvRequest.SMALL_RESPONSE_BYTES;
 
-  /** The minimum memory quota per caller. It fits the largest request of any protocol. */
-  private static final long MIN_SHARE_BYTES = 16 << 20;
-
-  /**
-   * Caps the budget for large responses. Such a response is also copied to direct memory, whose
-   * limit does not grow with the heap.
-   */
-  private static final long MAX_LARGE_BYTES = 128 << 20;
-
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
   final KvService service;
@@ -49,26 +45,12 @@ public final class AdmissionControl {
   final ValueReader valueReader;
 
   final RequestBudget requests;
-  final MemoryBudget memory;
+  final MemoryPool memory;
 
-  /**
-   * The budget for watches. It is separate from {@link #memory}, so that a burst of large values
-   * does not cause watches to be rejected.
-   */
-  final MemoryBudget watchMemory;
+  private final SharedBuffers<byte[]> encodedEvents;
 
-  /**
-   * The budget for responses that are too large for a caller's share of {@link #memory}. A single
-   * caller may use all of it.
-   */
-  final MemoryBudget largeMemory;
-
-  /**
-   * A budget of one unit that serves as an asynchronous mutex. Only its holder may reserve more
-   * memory for a large response, so that two half-built responses cannot wait for each other's
-   * memory.
-   */
-  final MemoryBudget growthLock = new MemoryBudget(1, 1);
+  /** The number of open connections on all ports. */
+  final AtomicInteger connections = new AtomicInteger();
 
   /**
    * Slows bulk reads of large values while the balancer is busy, so that they cannot use all CPU
@@ -113,11 +95,8 @@ public final class AdmissionControl {
     this.maxValueBytes = limits.maxValueBytes();
     this.knowsValueLimit = !limits.usesClusterValueLimit();
     this.requests = new RequestBudget(limits.maxOperations());
-    // A payload is in memory twice (COPIES): as received and as forwarded.
-    this.memory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
-    this.watchMemory = new MemoryBudget(limits.maxMemoryBytes(), Permit.COPIES * MIN_SHARE_BYTES);
-    long largeBytes = Math.clamp(limits.maxMemoryBytes(), MIN_SHARE_BYTES, MAX_LARGE_BYTES);
-    this.largeMemory = new MemoryBudget(largeBytes, largeBytes);
+    this.memory = new MemoryPool(limits.memory());
+    this.encodedEvents = new SharedBuffers<>(memory, bytes -> bytes.length);
     Gauge.builder("flotilla_balancer_in_flight", requests, RequestBudget::operations)
         .description("Operations in flight.")
         .register(registry);
@@ -161,7 +140,17 @@ public final class AdmissionControl {
 
   /** Returns the memory used by large requests and responses in flight, and by watches. */
   public long memoryBytes() {
-    return memory.usedBytes() + watchMemory.usedBytes() + largeMemory.usedBytes();
+    return Stream.of(Account.REQUESTS, Account.LARGE, Account.WATCHES)
+        .mapToLong(memory::usedBytes)
+        .sum();
+  }
+
+  public MemoryPool memory() {
+    return memory;
+  }
+
+  SharedBuffers<byte[]> encodedEvents() {
+    return encodedEvents;
   }
 
   public AccessControl access() {

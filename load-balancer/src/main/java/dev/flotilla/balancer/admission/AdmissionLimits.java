@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.admission;
 
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.operation.ValueLimits;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -10,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * @param usesClusterValueLimit whether the cluster-wide limit on value sizes applies in addition to
  *     {@code maxValueBytes}
  * @param maxOperations the maximum number of operations in flight
- * @param maxMemoryBytes the memory budget for large requests and responses
+ * @param memory the division of the memory
  * @param maxTimeout the maximum timeout of an operation, which is also the default
  */
 public record AdmissionLimits(
@@ -18,21 +19,16 @@ public record AdmissionLimits(
     int maxValueBytes,
     boolean usesClusterValueLimit,
     int maxOperations,
-    long maxMemoryBytes,
+    MemoryPlan memory,
     Duration maxTimeout) {
 
-  /** A single caller may use 1 / CALLER_SHARE of the operation and memory limits. */
+  /** A single caller may use 1 / CALLER_SHARE of the limits on operations and connections. */
   public static final int CALLER_SHARE = 4;
 
   private static final int DEFAULT_OPERATIONS = 8_192;
 
-  /**
-   * The budget is 1 / HEAP_SHARE of the heap. The rest is for copies, small requests and caches.
-   */
-  private static final int HEAP_SHARE = 4;
-
   public AdmissionLimits {
-    if (maxKeyBytes < 1 || maxValueBytes < 0 || maxOperations < 1 || maxMemoryBytes < 1) {
+    if (maxKeyBytes < 1 || maxValueBytes < 0 || maxOperations < 1) {
       throw new IllegalArgumentException("limits must be positive");
     }
     if (maxTimeout.isNegative() || maxTimeout.isZero()) {
@@ -45,14 +41,14 @@ public record AdmissionLimits(
       int maxKeyBytes,
       int maxValueBytes,
       int maxOperations,
-      long maxMemoryBytes,
+      MemoryPlan memory,
       Duration maxTimeout) {
     this(
         maxKeyBytes,
         maxValueBytes,
         /* usesClusterValueLimit= */ false,
         maxOperations,
-        maxMemoryBytes,
+        memory,
         maxTimeout);
   }
 
@@ -68,12 +64,18 @@ public record AdmissionLimits(
         maxValueBytes == null ? ValueLimits.MAX_BYTES : maxValueBytes,
         maxValueBytes == null,
         DEFAULT_OPERATIONS,
-        Runtime.getRuntime().maxMemory() / HEAP_SHARE,
+        MemoryPlan.forHeap(Runtime.getRuntime().maxMemory()),
         maxTimeout);
   }
 
-  /** Returns the heap size that these limits assume. */
-  public long heapBytes() {
-    return HEAP_SHARE * maxMemoryBytes;
+  /** Returns these limits for a balancer that runs in one heap with nodes. */
+  public AdmissionLimits inSharedHeap() {
+    return new AdmissionLimits(
+        maxKeyBytes,
+        maxValueBytes,
+        usesClusterValueLimit,
+        maxOperations,
+        new MemoryPlan(memory.heapBytes(), /* sharesHeap= */ true),
+        maxTimeout);
   }
 }

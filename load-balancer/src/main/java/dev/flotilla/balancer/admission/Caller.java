@@ -54,6 +54,11 @@ public final class Caller {
     return principal == null ? address : principal.user() + "@" + address;
   }
 
+  /** Returns the name of the user or anonymous address whose share of the limits is used. */
+  public String shareName() {
+    return usage.name;
+  }
+
   /** Whether the caller's credential is no longer valid. */
   public boolean hasExpired() {
     return principal != null && !principal.isValid();

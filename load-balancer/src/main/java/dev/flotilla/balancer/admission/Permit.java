@@ -14,6 +14,11 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.ValueReader;
 import dev.flotilla.client.routing.scan.MergingScan;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.Holdings;
+import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.MemoryPool.Reservation;
+import dev.flotilla.memory.SharedBuffers;
 import dev.flotilla.proto.audit.MassDeletions;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
@@ -37,22 +42,19 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Permit implements AutoCloseable {
   /** Data is in memory twice: as received and as forwarded. */
-  static final int COPIES = 2;
+  public static final int COPIES = 2;
 
   private static final int UNTHROTTLED_BYTES = 1 << 20;
 
   private final AdmissionControl admission;
   private final Caller caller;
-  private final MemoryReservation bodyMemory;
-  private final MemoryReservation watchMemory;
-  private final MemoryReservation largeResponses;
+  private final Holdings holdings = new Holdings();
 
-  /**
-   * This permit's hold on a balancer-wide lock. Only the holder may reserve more memory for a large
-   * response, because two partly built responses could otherwise each wait for the memory that the
-   * other holds.
-   */
-  private final MemoryReservation growthLock;
+  // Opened at their first use, because most requests are small.
+  private volatile @Nullable Reservation bodyMemory;
+  private @Nullable Reservation watchMemory;
+
+  private boolean closed;
 
   /**
    * The kind of in-flight request that this permit counts as, or null if it is not counted, for
@@ -68,10 +70,6 @@ public final class Permit implements AutoCloseable {
   Permit(AdmissionControl admission, Caller caller) {
     this.admission = admission;
     this.caller = caller;
-    this.bodyMemory = new MemoryReservation(admission.memory, caller.usage);
-    this.watchMemory = new MemoryReservation(admission.watchMemory, caller.usage);
-    this.largeResponses = new MemoryReservation(admission.largeMemory, caller.usage);
-    this.growthLock = new MemoryReservation(admission.growthLock, caller.usage);
   }
 
   // ---- requests in flight ----
@@ -80,15 +78,16 @@ public final class Permit implements AutoCloseable {
    * Counts this permit as an in-flight request of the given kind, replacing any previous kind. Each
    * kind has its own limit; an {@code OPERATION} reads or changes data.
    *
-   * @return false, without changing anything, if too many such requests are in flight
+   * @return false, without changing anything, if too many such requests are in flight or this
+   *     permit is closed
    */
-  public boolean countAs(RequestKind kind) {
+  public synchronized boolean countAs(RequestKind kind) {
     if (kind == RequestKind.OPERATION) {
       // This count tells throttleBulk whether the balancer is busy, in which case it slows down
       // batches that read large values.
       admission.bulkThrottle.countRequest();
     }
-    if (!admission.requests.tryReserve(caller.usage, kind)) {
+    if (closed || !admission.requests.tryReserve(caller.usage, kind)) {
       return false;
     }
     stopCounting();
@@ -97,7 +96,7 @@ public final class Permit implements AutoCloseable {
   }
 
   /** Stops counting this permit as a request in flight. Reserved memory is kept. */
-  public void stopCounting() {
+  public synchronized void stopCounting() {
     if (countedKind != null) {
       admission.requests.release(caller.usage, countedKind);
       countedKind = null;
@@ -133,22 +132,54 @@ public final class Permit implements AutoCloseable {
    */
   public boolean tryReserveReceived(int bytes) {
     receivedBytes += bytes;
-    long needed = receivedBytes <= AdmissionControl.SMALL_BYTES ? 0 : COPIES * receivedBytes;
-    long missing = needed - bodyMemory.heldBytes();
-    return missing <= 0 || bodyMemory.tryAdd(missing);
+    if (receivedBytes <= AdmissionControl.SMALL_BYTES) {
+      return true;
+    }
+    long missing = COPIES * receivedBytes - bodyMemory().bytes();
+    return missing <= 0 || bodyMemory().tryAdd(missing);
   }
 
   /**
    * Returns the memory reservation for requests and responses, for a connection that has many of
    * them in flight.
    */
-  public MemoryReservation bodyMemory() {
+  public Reservation bodyMemory() {
+    Reservation known = bodyMemory;
+    return known != null ? known : openBodyMemory();
+  }
+
+  private synchronized Reservation openBodyMemory() {
+    if (bodyMemory == null) {
+      bodyMemory = open(Account.REQUESTS);
+    }
     return bodyMemory;
   }
 
+  /** Opens a reservation that counts against the caller's share, and closes with this permit. */
+  public Reservation open(Account account) {
+    return holdings.add(admission.memory.open(account, caller.shareName()));
+  }
+
   /** Returns the memory reservation for this call's watches. */
-  public MemoryReservation watchMemory() {
+  public synchronized Reservation watchMemory() {
+    if (watchMemory == null) {
+      watchMemory = open(Account.WATCHES);
+    }
     return watchMemory;
+  }
+
+  /** Returns what this request holds, which is released when the permit closes. */
+  public Holdings holdings() {
+    return holdings;
+  }
+
+  public MemoryPool pool() {
+    return admission.memory;
+  }
+
+  /** Returns the encoded events that all receivers over HTTP share. */
+  public SharedBuffers<byte[]> encodedEvents() {
+    return admission.encodedEvents();
   }
 
   /**
@@ -157,12 +188,14 @@ public final class Permit implements AutoCloseable {
    * @return a future of whether the memory was reserved, which is false once the permit is closed
    */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
-    return bodyMemory.add((long) COPIES * bytes, timeoutNanos);
+    return bodyMemory()
+        .add((long) COPIES * bytes)
+        .completeOnTimeout(false, timeoutNanos, TimeUnit.NANOSECONDS);
   }
 
   /** Reserves memory for a response without waiting, and returns whether that succeeded. */
   public boolean tryReserve(int bytes) {
-    return bodyMemory.tryAdd((long) COPIES * bytes);
+    return bodyMemory().tryAdd((long) COPIES * bytes);
   }
 
   /**
@@ -170,17 +203,9 @@ public final class Permit implements AutoCloseable {
    * exceeds the limits. Later reservations then wait until the response has been sent.
    */
   public void adjustReservation(int reservedBytes, int bytes) {
-    if (bytes > reservedBytes) {
-      bodyMemory.forceAdd((long) COPIES * (bytes - reservedBytes));
-    } else if (bytes < reservedBytes) {
-      bodyMemory.release((long) COPIES * (reservedBytes - bytes));
+    if (bytes != reservedBytes) {
+      bodyMemory().adjust((long) COPIES * (bytes - reservedBytes));
     }
-  }
-
-  /** Returns a new memory tracker for a response whose size is not known in advance. */
-  public ResponseMemory newResponseMemory() {
-    return new ResponseMemory(
-        bodyMemory, largeResponses, growthLock, admission.largeMemory.maxCallerBytes());
   }
 
   // ---- operation statistics ----
@@ -547,10 +572,10 @@ public final class Permit implements AutoCloseable {
 
   @Override
   public void close() {
-    bodyMemory.close();
-    watchMemory.close();
-    largeResponses.close();
-    growthLock.close();
-    stopCounting();
+    synchronized (this) {
+      closed = true;
+      stopCounting();
+    }
+    holdings.close();
   }
 }

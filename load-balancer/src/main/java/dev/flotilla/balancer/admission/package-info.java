@@ -7,9 +7,8 @@
  *
  * <p>Memory is limited in two ways. Small requests and values, up to {@link
  * dev.flotilla.balancer.admission.AdmissionControl#SMALL_BYTES}, are limited only by their number.
- * Anything larger first reserves bytes in a {@link dev.flotilla.balancer.admission.MemoryBudget},
- * and keeps them until the response is written. Large and small requests therefore never wait for
- * each other.
+ * Anything larger first reserves bytes in the {@link dev.flotilla.memory.MemoryPool}, and keeps
+ * them until the response is written. Large and small requests therefore never wait for each other.
  */
 @NullMarked
 package dev.flotilla.balancer.admission;

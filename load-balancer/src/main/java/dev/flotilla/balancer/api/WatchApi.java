@@ -2,9 +2,8 @@ package dev.flotilla.balancer.api;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.calls.KvCalls;
-import dev.flotilla.balancer.http.ChunkedBody;
+import dev.flotilla.balancer.http.EventStream;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.balancer.http.QueryString;
@@ -18,7 +17,6 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.operation.ValueTypes;
 import dev.flotilla.range.KeyInterval;
-import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Optional;
@@ -35,6 +33,8 @@ import java.util.concurrent.CompletableFuture;
 final class WatchApi {
   /** The field that tells a client to wait one second before it reconnects. */
   private static final String RETRY = "retry: 1000\n\n";
+
+  private static final byte[] END_OF_CHANGES = utf8("]}\n\n");
 
   private final KvCalls calls;
   private final KeyFeeds feeds;
@@ -63,19 +63,17 @@ final class WatchApi {
     if (refused != null) {
       throw calls.problem(refused);
     }
-    if (!request.permit().countAs(RequestKind.WAITING)) {
-      throw HttpProblem.overloaded("too many watches are open");
-    }
-    ChunkedBody body = new ChunkedBody();
-    KeyWatch watch = feeds.watch(range, from, new Stream(body, range, request.permit()));
-    body.onReady(watch::resume);
-    body.write(utf8(RETRY));
+    EventStream events = new EventStream(request.permit());
+    events.admitWatch(feeds.groupCount());
+    KeyWatch watch = feeds.watch(range, from, new Stream(events, range, request.permit()));
+    events.onReady(watch::resume);
+    events.body.write(utf8(RETRY));
     request.onDisconnect(watch::close);
     watch.start();
     return CompletableFuture.completedFuture(
         new WebResponse(200)
             .header("X-Accel-Buffering", "no") // disables buffering in proxies
-            .chunks("text/event-stream", body));
+            .chunks("text/event-stream", events.body));
   }
 
   private static KeyInterval range(QueryString query) {
@@ -91,11 +89,11 @@ final class WatchApi {
     return text.getBytes(StandardCharsets.UTF_8);
   }
 
-  private record Stream(ChunkedBody body, KeyInterval range, Permit permit)
+  private record Stream(EventStream events, KeyInterval range, Permit permit)
       implements KeyWatch.Listener {
     @Override
     public boolean isReady() {
-      return body.isReady();
+      return events.isReady();
     }
 
     @Override
@@ -105,8 +103,12 @@ final class WatchApi {
 
     @Override
     public void onChanges(List<Event> changes, WatchPosition position) {
+      byte[] head = utf8("event: changes\nid: " + position + "\ndata: {\"changes\":[");
+      events.write("server-sent", changes, () -> encode(changes), _ -> head, END_OF_CHANGES);
+    }
+
+    private static byte[] encode(List<Event> changes) {
       JsonBytes json = new JsonBytes(128 * changes.size());
-      json.raw("event: changes\nid: " + position + "\ndata: {\"changes\":[");
       String separator = "";
       for (Event event : changes) {
         boolean deleted = event.getType() == Event.EventType.DELETE;
@@ -123,10 +125,7 @@ final class WatchApi {
         json.raw("}");
         separator = ",";
       }
-      ByteBuffer message = json.raw("]}\n\n").toBuffer();
-      byte[] bytes = new byte[message.remaining()];
-      message.get(bytes);
-      body.write(bytes);
+      return json.toByteArray();
     }
 
     /**
@@ -135,7 +134,7 @@ final class WatchApi {
      */
     @Override
     public void onProgress(WatchPosition position) {
-      body.write(utf8("event: position\nid: " + position + "\ndata: {\"changes\":[]}\n\n"));
+      events.body.write(utf8("event: position\nid: " + position + "\ndata: {\"changes\":[]}\n\n"));
     }
 
     /**
@@ -144,12 +143,12 @@ final class WatchApi {
      */
     @Override
     public void onResumedAfterLoss(WatchPosition position) {
-      body.write(utf8("event: missed\nid: " + position + "\ndata: {}\n\n"));
+      events.body.write(utf8("event: missed\nid: " + position + "\ndata: {}\n\n"));
     }
 
     @Override
     public void onEnded() {
-      body.end();
+      events.body.end();
     }
   }
 }

@@ -10,6 +10,9 @@ import dev.flotilla.client.routing.cache.CacheEvents;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.ReadCaches;
 import dev.flotilla.client.routing.call.Router;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.Caches;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.Network;
 import io.netty.channel.EventLoop;
 import java.util.ArrayList;
@@ -17,7 +20,10 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The balancer's read caches, one per event loop. The caches share no state, so a cached read takes
@@ -48,7 +54,6 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
    * @param count the number of the network's loops to use, either 1 or all of them
    * @param router sends requests to the groups' leaders
    * @param shared the router's connections, which are reused if the network has only one loop
-   * @param maxBytes the capacity of all caches together
    */
   public CacheLoops(
       int count,
@@ -56,17 +61,64 @@ public final class CacheLoops implements ReadCaches, AutoCloseable {
       Router router,
       NodeConnections shared,
       RouterEnvironment environment,
-      long maxBytes,
+      MemoryPool memory,
       CacheEvents events) {
     List<EventLoop> loops = new ArrayList<>();
     network.loops().forEach(loop -> loops.add((EventLoop) loop));
     for (EventLoop loop : count == 1 ? List.of(network.nextLoop()) : loops) {
       NodeConnections nodes = loops.size() == 1 ? shared : connect(router, network.pinnedTo(loop));
       RouterEnvironment confined = CacheLoop.confine(environment, loop);
-      all.add(
-          new CacheLoop(
-              loop,
-              new RollCalls(router, router::leaderOf, nodes, confined, maxBytes / count, events)));
+      long maxBytes = memory.plan().limit(Account.RECORD_CACHE) / count;
+      LoopShare share = new LoopShare(memory, loop, maxBytes);
+      RollCalls cache = new RollCalls(router, router::leaderOf, nodes, confined, maxBytes, events);
+      share.cache = cache;
+      cache.onResize(share.share::setBytes);
+      all.add(new CacheLoop(loop, cache));
+    }
+  }
+
+  /** Keeps one loop's cache at the size that the pool allows. */
+  private static final class LoopShare {
+    private final Caches.Share share;
+    private final EventLoop loop;
+    private final long maxBytes;
+    private volatile @Nullable RollCalls cache;
+
+    private boolean isChecking;
+
+    LoopShare(MemoryPool memory, EventLoop loop, long maxBytes) {
+      this.maxBytes = maxBytes;
+      this.loop = loop;
+      this.share = memory.caches().open(Account.RECORD_CACHE, this::execute, this::resize);
+    }
+
+    private void execute(Runnable task) {
+      try {
+        loop.execute(task);
+      } catch (RejectedExecutionException closed) {
+        cache = null;
+      }
+    }
+
+    private void resize() {
+      RollCalls current = cache;
+      if (current == null) {
+        return;
+      }
+      long limit = share.limit();
+      current.setLimit(limit);
+      // A cache at its limit no longer grows, so it would not learn that there is room again.
+      if (limit < maxBytes && !isChecking && !loop.isShuttingDown()) {
+        isChecking = true;
+        var _ =
+            loop.schedule(
+                () -> {
+                  isChecking = false;
+                  resize();
+                },
+                1,
+                TimeUnit.SECONDS);
+      }
     }
   }
 

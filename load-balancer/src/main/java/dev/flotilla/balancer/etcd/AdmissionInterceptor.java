@@ -78,6 +78,9 @@ public final class AdmissionInterceptor implements ServerInterceptor {
           ElectionGrpc.getCampaignMethod().getFullMethodName(),
           ElectionGrpc.getObserveMethod().getFullMethodName());
 
+  /** The estimated heap of an open gRPC call. */
+  private static final int STREAM_BYTES = 2 << 10;
+
   private final AdmissionControl admission;
 
   public AdmissionInterceptor(AdmissionControl admission) {
@@ -146,6 +149,12 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     StatusRuntimeException denial = accessError(caller, unknownToken, method);
     RequestKind kind = isLongLived(method) ? RequestKind.WAITING : RequestKind.OPERATION;
     Permit permit = denial == null ? admission.tryAdmit(caller, kind) : null;
+    if (permit != null
+        && kind == RequestKind.WAITING
+        && !permit.watchMemory().tryAdd(STREAM_BYTES)) {
+      permit.close();
+      permit = null;
+    }
     if (permit == null) {
       admission.disconnect(caller);
       throw denial == null ? TOO_MANY_REQUESTS.asRuntimeException() : denial;

@@ -6,6 +6,7 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.CallAttributes;
 import dev.flotilla.net.Network;
 import dev.flotilla.net.ReplyBudget;
@@ -72,9 +73,10 @@ public final class EtcdServices implements AutoCloseable {
       AccessControl access,
       RouterEnvironment environment,
       Executor loop,
-      Network network) {
+      Network network,
+      MemoryPool memory) {
     EtcdStore store = new EtcdStore(service, group, EtcdIdentity.of(clusterId, group, clientUrl));
-    this.openCalls = new OpenCalls(store, new TaskLoop(loop, environment));
+    this.openCalls = new OpenCalls(store, new TaskLoop(loop, environment), memory);
     this.lockQueues = new LockQueues(openCalls);
     this.host = host;
     EtcdCluster cluster = new EtcdCluster(store.identity(), host);
@@ -100,6 +102,9 @@ public final class EtcdServices implements AutoCloseable {
   }
 
   private WatchStream watch(StreamObserver<WatchResponse> client, Network network) {
+    if (AdmissionInterceptor.IN_JSON.get()) {
+      return new WatchStream(openCalls, EtcdCall.current(), client, null);
+    }
     Attributes connection = CallAttributes.current();
     // Accounts for the responses that the client has not read. If memory runs short, a stalled
     // client is disconnected.

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.etcd;
 import dev.flotilla.balancer.watch.EventFeed;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.task.PeriodicTask;
 import io.grpc.Status;
 import java.util.LinkedHashSet;
@@ -37,14 +38,15 @@ final class OpenCalls {
   /** Wraps the periodic check of all calls, and reports its failures. */
   private final PeriodicTask ticks;
 
+  private volatile int count;
   private boolean ticking;
   private boolean checkingLeader;
   private int failedChecks;
   private boolean closed;
 
-  OpenCalls(EtcdStore store, TaskLoop loop) {
+  OpenCalls(EtcdStore store, TaskLoop loop, MemoryPool memory) {
     this.store = store;
-    this.eventFeed = new EventFeed(store.service(), store.group(), loop);
+    this.eventFeed = new EventFeed(store.service(), store.group(), loop, memory);
     this.loop = loop;
     this.ticks = loop.environment().task("etcd-streams");
   }
@@ -55,14 +57,21 @@ final class OpenCalls {
       return;
     }
     calls.add(call);
+    count = calls.size();
     if (!ticking) {
       ticking = true;
       loop.after(TICK_NANOS, this::tick);
     }
   }
 
+  /** Returns the number of open calls. Any thread may call this method. */
+  int count() {
+    return count;
+  }
+
   void remove(OpenCall<?> call) {
     calls.remove(call);
+    count = calls.size();
   }
 
   private void tick() {

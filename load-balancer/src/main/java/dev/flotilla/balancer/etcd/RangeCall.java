@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.balancer.admission.ResponseMemory;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
@@ -44,7 +43,10 @@ final class RangeCall {
   private final EtcdStore store;
   private final EtcdCall call;
   private final RangeRequest range;
-  private final ResponseMemory memory;
+
+  /** The memory of the response, or null while it is small. */
+  private @Nullable RangeMemory memory;
+
   private final int memoryFactor = AdmissionInterceptor.IN_JSON.get() ? JSON_FACTOR : 1;
   private RangePages pages;
 
@@ -57,7 +59,7 @@ final class RangeCall {
     this.store = store;
     this.call = call;
     this.range = range;
-    this.memory = call.permit().newResponseMemory();
+
     this.pages = new RangePages(range);
   }
 
@@ -68,7 +70,20 @@ final class RangeCall {
     }
     RangeCall reading = new RangeCall(store, call, range);
     // Only one large response may grow at a time, and finish() lets the next one do so.
-    return reading.attempt(MAX_ATTEMPTS).whenComplete((_, _) -> reading.memory.finish());
+    return reading.attempt(MAX_ATTEMPTS).whenComplete((_, _) -> reading.finish());
+  }
+
+  private RangeMemory memory() {
+    if (memory == null) {
+      memory = new RangeMemory(call.permit());
+    }
+    return memory;
+  }
+
+  private void finish() {
+    if (memory != null) {
+      memory.finish();
+    }
   }
 
   /** Restarts a read of the current state if its revision is compacted between two pages. */
@@ -115,7 +130,8 @@ final class RangeCall {
       firstPageIndex = answer.index();
     }
     Optional<RangeRequest> more = pages.add(answer.result().getRange());
-    long maxBytes = Math.max(MIN_RESPONSE_LIMIT_BYTES, memory.maxBytes() / memoryFactor);
+    long maxMemory = call.permit().pool().plan().rangeBytes();
+    long maxBytes = Math.max(MIN_RESPONSE_LIMIT_BYTES, maxMemory / memoryFactor);
     // Near the size limit, truncate() ends the response early and sets its "more" flag, if the
     // request has a limit and is in key order. A client that sends such a request is paginating,
     // and will request the remaining keys.
@@ -131,13 +147,12 @@ final class RangeCall {
     CompletableFuture<Boolean> reserved =
         neededBytes <= FIRST_PAGE_BYTES
             ? CompletableFuture.completedFuture(true)
-            : memory.growTo(Math.min(neededBytes * memoryFactor, memory.maxBytes()), waitNanos);
-    // Null means that another call holds the growth lock, which lets only one large response grow
-    // at a time. Waiting for it while holding memory could deadlock, so discard the pages, wait for
-    // the lock, and start again.
+            : memory().growTo(Math.min(neededBytes * memoryFactor, maxMemory), waitNanos);
+    // Null means that another large request has the turn. Waiting for it while holding memory
+    // could deadlock, so discard the pages, and start again.
     if (reserved == null) {
       dropPages();
-      return whenGranted(memory.awaitGrowthLock(waitNanos), () -> readPage(pages.first()));
+      return whenGranted(memory().awaitTurn(waitNanos), () -> readPage(pages.first()));
     }
     return whenGranted(
         reserved,

@@ -31,6 +31,14 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   /** Messages up to this size need no memory reservation; flow control limits their number. */
   private static final int SMALL_BYTES = 16 << 10;
 
+  /**
+   * gRPC buffers 32 KiB for each stream without a reservation. Streams beyond this number get a
+   * buffer of only {@link #CROWDED_BUFFER_BYTES}, so that all fit into the direct memory.
+   */
+  private static final int MAX_UNCROWDED_CALLS = 256;
+
+  private static final int CROWDED_BUFFER_BYTES = 1 << 10;
+
   /** Caps the reservation per message, because a larger one might never be granted. */
   private static final int MAX_RESERVED_BYTES = 4 << 20;
 
@@ -54,7 +62,12 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   /** Interval of progress notifications for an idle watch that requested them. */
   private static final long PROGRESS_NANOS = 600_000_000_000L;
 
-  private final ReplyBudget.Account replyMemory;
+  /** The memory of gRPC's copies of large messages, or null for JSON, which shares its buffers. */
+  private final ReplyBudget.@Nullable Account replyMemory;
+
+  /** The size up to which a message needs no reservation. */
+  private final int smallBytes;
+
   private final Map<Long, Watch> watches = new HashMap<>();
   private final Runnable progressCheck = this::checkProgress;
   private long nextId;
@@ -82,9 +95,17 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
       OpenCalls calls,
       EtcdCall call,
       StreamObserver<WatchResponse> observer,
-      ReplyBudget.Account replyMemory) {
+      ReplyBudget.@Nullable Account replyMemory) {
     super(calls, call, observer);
     this.replyMemory = replyMemory;
+    if (replyMemory != null) {
+      call.permit().holdings().onClose(replyMemory::close);
+    }
+    boolean isCrowded = replyMemory != null && calls.count() >= MAX_UNCROWDED_CALLS;
+    this.smallBytes = isCrowded ? CROWDED_BUFFER_BYTES : SMALL_BYTES;
+    if (isCrowded) {
+      client.setOnReadyThreshold(CROWDED_BUFFER_BYTES);
+    }
     client.setOnReadyHandler(() -> loop.execute(this::onClientReady));
     client.disableAutoRequest();
     client.request(1);
@@ -272,7 +293,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     KeyInterval interval = KeyInterval.of(key, request.getRangeEnd());
     String refusal = rejectionReason(request, interval);
     if (refusal != null) {
-      call.permit().watchMemory().release(bytes(request));
+      call.permit().watchMemory().adjust(-bytes(request));
       refuse(header, refusal);
       return;
     }
@@ -343,7 +364,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   private void removeWatch(Watch watch) {
     feed.remove(watch);
     watches.remove(watch.id);
-    call.permit().watchMemory().release(bytes(watch.request));
+    call.permit().watchMemory().adjust(-bytes(watch.request));
   }
 
   /**
@@ -351,7 +372,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
    * failure the stream's watches pause briefly, then read the events again.
    */
   private boolean reserveMemory(int bytes) {
-    if (bytes <= SMALL_BYTES) {
+    if (replyMemory == null || bytes <= smallBytes) {
       return true;
     }
     int counted = Math.min(bytes, MAX_RESERVED_BYTES);
@@ -368,7 +389,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   }
 
   private void releaseMemory() {
-    if (unreadBytes > 0 && client.isReady()) {
+    if (replyMemory != null && unreadBytes > 0 && client.isReady()) {
       replyMemory.release(unreadBytes);
       unreadBytes = 0;
     }
@@ -483,7 +504,6 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
   @Override
   void release() {
-    replyMemory.close();
     feed.removeListener(progressCheck);
     List.copyOf(watches.values()).forEach(this::removeWatch);
   }

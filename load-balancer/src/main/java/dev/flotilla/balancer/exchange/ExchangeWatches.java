@@ -1,9 +1,10 @@
 package dev.flotilla.balancer.exchange;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.WireFormat;
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.balancer.admission.RequestKind;
-import dev.flotilla.balancer.http.ChunkedBody;
+import dev.flotilla.balancer.http.EventStream;
 import dev.flotilla.balancer.http.HttpProblem;
 import dev.flotilla.balancer.http.WebRequest;
 import dev.flotilla.balancer.http.WebResponse;
@@ -87,28 +88,27 @@ record ExchangeWatches(KeyFeeds feeds) {
     WatchPosition from =
         WatchPosition.parse(call.getPosition())
             .orElseThrow(() -> HttpProblem.badRequest("the position is invalid"));
-    ChunkedBody body = new ChunkedBody();
-    UpdateWriter updates = new UpdateWriter(body, keys, request.permit(), call.getKnowsTypes());
+    EventStream events = new EventStream(request.permit());
+    UpdateWriter updates = new UpdateWriter(events, keys, request.permit(), call.getKnowsTypes());
     KvAnswer.Failed refused = request.permit().authorizeWatch(keys);
     if (refused != null) {
       updates.write(AnswerFormat.encodeKv(refused));
-      body.end();
-    } else if (!request.permit().countAs(RequestKind.WAITING)) {
-      throw HttpProblem.overloaded("too many watches are open");
+      events.body.end();
     } else {
+      events.admitWatch(feeds.groupCount());
       // The filter NOTES omits values, and includes expiry changes and change notes (see
       // withoutNotes).
       KeyWatch watch =
           call.getNamesOnly()
               ? feeds.watch(keys, Optional.of(from), EventFilter.NOTES, updates)
               : feeds.watch(keys, Optional.of(from), updates);
-      body.onReady(watch::resume);
+      events.onReady(watch::resume);
       request.onDisconnect(watch::close);
       watch.start();
       // The client may request a progress update as soon as the watch reaches a given position.
       WatchPosition.parse(call.getAwaitedPosition()).ifPresent(watch::reportAt);
     }
-    return unbuffered().chunks(CallFormat.CONTENT_TYPE, body);
+    return unbuffered().chunks(CallFormat.CONTENT_TYPE, events.body);
   }
 
   private static Answer.Builder update(List<Event> changes, WatchPosition position) {
@@ -152,7 +152,8 @@ record ExchangeWatches(KeyFeeds feeds) {
    * @param knowsTypes whether the client understands values that are not strings, such as Redis
    *     hashes
    */
-  private record UpdateWriter(ChunkedBody body, KeyInterval keys, Permit permit, boolean knowsTypes)
+  private record UpdateWriter(
+      EventStream events, KeyInterval keys, Permit permit, boolean knowsTypes)
       implements KeyWatch.Listener {
     void write(Answer.Builder answer) {
       ByteString.Output bytes = ByteString.newOutput();
@@ -161,12 +162,12 @@ record ExchangeWatches(KeyFeeds feeds) {
       } catch (IOException e) {
         throw new UncheckedIOException("a write to memory failed", e);
       }
-      body.write(bytes.toByteString().toByteArray());
+      events.body.write(bytes.toByteString().toByteArray());
     }
 
     @Override
     public boolean isReady() {
-      return body.isReady();
+      return events.isReady();
     }
 
     @Override
@@ -184,7 +185,32 @@ record ExchangeWatches(KeyFeeds feeds) {
           return;
         }
       }
-      write(update(withoutNotes(changes), position));
+      // Protocol Buffers merges concatenated messages, so the changes need not be encoded again.
+      byte[] tail = WatchUpdate.newBuilder().setPosition(position.toString()).build().toByteArray();
+      events.write(
+          "exchange",
+          changes,
+          () -> WatchUpdate.newBuilder().addAllChanges(withoutNotes(changes)).build().toByteArray(),
+          bytes -> headOfUpdate(bytes + tail.length),
+          tail);
+    }
+
+    /** Returns what precedes an update of this size in a length-delimited {@link Answer}. */
+    private static byte[] headOfUpdate(int bytes) {
+      int fieldBytes =
+          CodedOutputStream.computeTagSize(Answer.UPDATE_FIELD_NUMBER)
+              + CodedOutputStream.computeUInt32SizeNoTag(bytes);
+      byte[] head =
+          new byte[CodedOutputStream.computeUInt32SizeNoTag(fieldBytes + bytes) + fieldBytes];
+      CodedOutputStream out = CodedOutputStream.newInstance(head);
+      try {
+        out.writeUInt32NoTag(fieldBytes + bytes);
+        out.writeTag(Answer.UPDATE_FIELD_NUMBER, WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        out.writeUInt32NoTag(bytes);
+      } catch (IOException e) {
+        throw new UncheckedIOException("a write to memory failed", e);
+      }
+      return head;
     }
 
     /**
@@ -233,7 +259,7 @@ record ExchangeWatches(KeyFeeds feeds) {
 
     @Override
     public void onEnded() {
-      body.end();
+      events.body.end();
     }
   }
 }

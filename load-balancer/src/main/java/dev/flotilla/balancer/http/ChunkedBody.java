@@ -1,116 +1,300 @@
 package dev.flotilla.balancer.http;
 
-import io.netty.buffer.Unpooled;
-import io.netty.channel.Channel;
-import io.netty.handler.codec.http.DefaultHttpContent;
-import io.netty.handler.codec.http.HttpContent;
+import dev.flotilla.memory.SharedBuffers;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelFuture;
+import io.netty.channel.ChannelHandlerContext;
 import io.netty.handler.codec.http.LastHttpContent;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A streamed response body with non-blocking writes. Each write is sent immediately as one chunk.
- * Thread-safe.
+ * A streamed response body with non-blocking writes. Each write is one HTTP chunk, which some
+ * clients rely on. Its bytes are copied only as the socket accepts them, so a large chunk that many
+ * bodies share is in memory once. Thread-safe.
  */
-public final class ChunkedBody {
+public final class ChunkedBody implements AutoCloseable {
   /** {@link #isReady} is false while this many bytes or more are unsent. */
   private static final int HIGH_WATERMARK_BYTES = 64 << 10;
 
-  private final AtomicLong unsentBytes = new AtomicLong();
-  private volatile boolean failed;
+  /** The socket writes before the event loop serves other connections. */
+  private static final int WRITES_PER_ITERATION = 16;
 
-  // Guarded by this.
-  private final Queue<HttpContent> pendingChunks = new ArrayDeque<>();
-  private @Nullable Channel channel;
+  /** The estimated heap of a queued piece, beside its bytes. */
+  private static final int PIECE_BYTES = 48;
 
-  private Runnable onReady = () -> {};
+  private static final byte[] NOTHING = {};
+  private static final byte[] LINE_END = {'\r', '\n'};
 
-  // Set on opening, then used by the event loop.
-  private Runnable onProgress = () -> {};
-  private Consumer<Boolean> onEnd = _ -> {};
+  /** A part of a chunk. HTTP/1.0 has no chunks, so it leaves out their framing. */
+  private record Piece(
+      byte[] bytes, boolean isFraming, SharedBuffers<byte[]>.@Nullable Buffer shared) {
+    int ownBytes() {
+      return PIECE_BYTES + (shared == null ? bytes.length : 0);
+    }
+  }
 
   /**
-   * Sets the callback to run when {@link #isReady} becomes true again. The callback must be set
-   * before the first write.
+   * The connection that sends a body.
+   *
+   * @param codec the HTTP encoder's place in the pipeline; writes from there bypass the encoder
+   * @param onEnd called once, with whether the whole body was sent
    */
+  record Sink(
+      ChannelHandlerContext codec, boolean isChunked, HttpMemory memory, Consumer<Boolean> onEnd) {}
+
+  // Guarded by this.
+  private final Queue<Piece> pieces = new ArrayDeque<>(4);
+  private int offset;
+  private long ownBytes;
+  private boolean ended;
+  private boolean isScheduled;
+  private boolean owesReady;
+
+  private volatile @Nullable Sink sink;
+  private volatile long unsentBytes;
+  private volatile boolean closed;
+  private volatile Runnable onReady = () -> {};
+
+  // Written on the event loop.
+  private boolean isBlocked;
+  private long blockedNanos;
+  private long behindNanos;
+  private volatile long lagNanos;
+
+  /** Sets the callback to run when {@link #isReady} becomes true again, or the body is closed. */
   public void onReady(Runnable action) {
     onReady = action;
   }
 
   /** Returns whether the client is keeping up, so that more data may be written. */
   public boolean isReady() {
-    return unsentBytes.get() < HIGH_WATERMARK_BYTES;
+    return unsentBytes < HIGH_WATERMARK_BYTES;
   }
 
-  boolean isSent() {
-    return unsentBytes.get() == 0;
+  /** Returns whether the body has ended or lost its connection. It then ignores writes. */
+  boolean isClosed() {
+    return closed;
   }
 
-  /** Returns whether sending a chunk has failed. */
-  boolean hasFailed() {
-    return failed;
+  long unsentBytes() {
+    return unsentBytes;
+  }
+
+  /** Returns for how long the socket has accepted nothing. Call it on the event loop. */
+  long stalledNanos(long nowNanos) {
+    return isBlocked ? nowNanos - blockedNanos : 0;
+  }
+
+  /** Returns how long the socket took to accept the latest chunks, once it was full. */
+  long lagNanos() {
+    return lagNanos;
   }
 
   public void write(byte[] chunk) {
-    unsentBytes.addAndGet(chunk.length);
-    send(new DefaultHttpContent(Unpooled.wrappedBuffer(chunk)));
+    write(chunk, null, NOTHING);
   }
 
-  public void end() {
-    send(LastHttpContent.EMPTY_LAST_CONTENT);
+  /** Writes one chunk of up to three parts, and closes the shared one once it is sent. */
+  void write(byte[] head, SharedBuffers<byte[]>.@Nullable Buffer shared, byte[] tail) {
+    int bytes = head.length + (shared == null ? 0 : shared.content.length) + tail.length;
+    synchronized (this) {
+      if (!closed && !ended && bytes > 0) {
+        byte[] size = (Integer.toHexString(bytes) + "\r\n").getBytes(StandardCharsets.US_ASCII);
+        add(new Piece(size, /* isFraming= */ true, null));
+        add(new Piece(head, /* isFraming= */ false, null));
+        if (shared != null) {
+          add(new Piece(shared.content, /* isFraming= */ false, shared));
+        }
+        add(new Piece(tail, /* isFraming= */ false, null));
+        add(new Piece(LINE_END, /* isFraming= */ true, null));
+        owesReady |= !isReady();
+        schedule();
+        return;
+      }
+    }
+    if (shared != null) {
+      shared.close();
+    }
   }
 
-  private synchronized void send(HttpContent chunk) {
-    Channel to = channel;
+  private void add(Piece piece) {
+    if (piece.bytes.length > 0) {
+      pieces.add(piece);
+      ownBytes += piece.ownBytes();
+      unsentBytes = unsentBytes + piece.bytes.length;
+    }
+  }
+
+  public synchronized void end() {
+    ended = true;
+    schedule();
+  }
+
+  /** Runs the {@link #onReady} callback after the delay, or once the body is open. */
+  synchronized void retryAfter(long nanos) {
+    Sink to = sink;
     if (to == null) {
-      pendingChunks.add(chunk);
-      return;
-    }
-    try {
-      // Always queued, even on the event loop, to keep writes from several threads in order.
-      to.eventLoop().execute(() -> write(to, chunk));
-    } catch (RejectedExecutionException e) {
-      chunk.release(); // the server is closed
+      owesReady = true;
+    } else {
+      var _ = to.codec.executor().schedule(() -> onReady.run(), nanos, TimeUnit.NANOSECONDS);
     }
   }
 
-  /**
-   * Attaches the body to a channel, and sends the buffered chunks and all later ones. This method
-   * must be called on the event loop.
-   *
-   * @param onProgress called whenever a chunk has been sent
-   * @param onEnd called after the last chunk, with whether it was sent successfully
-   */
-  synchronized void open(Channel to, Runnable onProgress, Consumer<Boolean> onEnd) {
-    this.onProgress = onProgress;
-    this.onEnd = onEnd;
-    channel = to;
-    pendingChunks.forEach(chunk -> write(to, chunk));
-    pendingChunks.clear();
+  /** Sends the chunks written so far, and all later ones. Call it on the event loop. */
+  void open(Sink to) {
+    synchronized (this) {
+      sink = closed ? null : to;
+    }
+    if (sink == null) {
+      to.onEnd.accept(false);
+    } else {
+      send();
+    }
   }
 
-  private void write(Channel to, HttpContent chunk) {
-    int bytes = chunk.content().readableBytes();
-    boolean last = chunk instanceof LastHttpContent;
-    to.writeAndFlush(chunk)
-        .addListener(sent -> {
-          if (!sent.isSuccess()) {
-            failed = true;
-          }
-          // Derive the counts before and after from one atomic update. With two reads, a concurrent
-          // write could hide the drop below the watermark, and onReady would never run.
-          long left = unsentBytes.addAndGet(-bytes);
-          boolean readyAgain = left < HIGH_WATERMARK_BYTES && left + bytes >= HIGH_WATERMARK_BYTES;
-          onProgress.run();
-          if (last) {
-            onEnd.accept(sent.isSuccess());
-          } else if (readyAgain) {
-            onReady.run();
-          }
-        });
+  private synchronized void schedule() {
+    Sink to = sink;
+    if (to != null && !isScheduled) {
+      isScheduled = true;
+      try {
+        to.codec.executor().execute(this::send);
+      } catch (RejectedExecutionException serverClosed) {
+        isScheduled = false;
+      }
+    }
+  }
+
+  private void send() {
+    Sink to;
+    synchronized (this) {
+      isScheduled = false;
+      to = sink;
+    }
+    for (int i = 0; to != null && !closed && !isBlocked && unsentBytes > 0; i++) {
+      if (i == WRITES_PER_ITERATION) {
+        schedule();
+        break;
+      }
+      writeToSocket(to);
+    }
+    if (to != null) {
+      afterWrites(to);
+    }
+  }
+
+  private void writeToSocket(Sink to) {
+    ByteBuf next =
+        to.codec.alloc().ioBuffer((int) Math.min(unsentBytes, to.memory.buffers.writeBytes()));
+    fill(next, to.isChunked);
+    int bytes = next.readableBytes();
+    ChannelFuture sent = to.codec.writeAndFlush(next);
+    if (!sent.isSuccess()) {
+      isBlocked = true;
+      blockedNanos = to.codec.executor().ticker().nanoTime();
+      behindNanos = behindNanos == 0 ? blockedNanos : behindNanos;
+      to.memory.buffers.setBlockedBytes(bytes);
+      sent.addListener(done -> {
+        isBlocked = false;
+        to.memory.buffers.setBlockedBytes(0);
+        if (done.isSuccess()) {
+          schedule();
+        } else {
+          close();
+        }
+      });
+    }
+  }
+
+  private void fill(ByteBuf out, boolean isChunked) {
+    for (Piece done = copyPiece(out, isChunked); done != null; done = copyPiece(out, isChunked)) {
+      if (done.shared != null) {
+        done.shared.close();
+      }
+    }
+  }
+
+  /** Copies from the first piece, and returns it if it has been copied to its end. */
+  private synchronized @Nullable Piece copyPiece(ByteBuf out, boolean isChunked) {
+    Piece piece = pieces.peek();
+    if (piece == null) {
+      return null;
+    }
+    int count = piece.bytes.length - offset;
+    if (isChunked || !piece.isFraming) {
+      count = Math.min(count, out.writableBytes());
+      out.writeBytes(piece.bytes, offset, count);
+    }
+    offset += count;
+    unsentBytes = unsentBytes - count;
+    if (offset < piece.bytes.length) {
+      return null;
+    }
+    offset = 0;
+    ownBytes -= piece.ownBytes();
+    return pieces.remove();
+  }
+
+  private void afterWrites(Sink to) {
+    boolean isReadyAgain;
+    boolean isComplete;
+    long heapBytes;
+    synchronized (this) {
+      isReadyAgain = owesReady && isReady();
+      owesReady &= !isReadyAgain;
+      isComplete = ended && !closed && !isBlocked && pieces.isEmpty();
+      heapBytes = ownBytes;
+    }
+    to.memory.setUnsentBytes(heapBytes);
+    if (!isBlocked && unsentBytes == 0) {
+      lagNanos = behindNanos == 0 ? 0 : to.codec.executor().ticker().nanoTime() - behindNanos;
+      behindNanos = 0;
+    }
+    if (isComplete) {
+      isBlocked = true;
+      blockedNanos = to.codec.executor().ticker().nanoTime();
+      to.codec
+          .channel()
+          .writeAndFlush(LastHttpContent.EMPTY_LAST_CONTENT)
+          .addListener(sent -> finish(sent.isSuccess()));
+    } else if (isReadyAgain) {
+      onReady.run();
+    }
+  }
+
+  /** Drops what is unsent. The connection is then closed, unless the whole body was sent. */
+  @Override
+  public void close() {
+    finish(/* isComplete= */ false);
+  }
+
+  private void finish(boolean isComplete) {
+    Sink to;
+    Piece[] dropped;
+    synchronized (this) {
+      if (closed) {
+        return;
+      }
+      closed = true;
+      to = sink;
+      sink = null;
+      dropped = pieces.toArray(Piece[]::new);
+      pieces.clear();
+      unsentBytes = 0;
+    }
+    for (Piece piece : dropped) {
+      if (piece.shared != null) {
+        piece.shared.close();
+      }
+    }
+    onReady.run();
+    if (to != null) {
+      to.onEnd.accept(isComplete);
+    }
   }
 }

@@ -3,16 +3,15 @@ package dev.flotilla.balancer.http;
 import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.http.Routes.Route;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
+import dev.flotilla.memory.Holdings;
 import dev.flotilla.net.Network;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
-import io.netty.channel.ChannelFutureListener;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.netty.channel.socket.ChannelInputShutdownEvent;
 import io.netty.channel.socket.DuplexChannel;
 import io.netty.handler.codec.DecoderException;
-import io.netty.handler.codec.DecoderResult;
 import io.netty.handler.codec.http.DefaultFullHttpResponse;
 import io.netty.handler.codec.http.HttpContent;
 import io.netty.handler.codec.http.HttpHeaderNames;
@@ -21,11 +20,10 @@ import io.netty.handler.codec.http.HttpObject;
 import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpResponse;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import io.netty.handler.codec.http.HttpServerCodec;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.handler.codec.http.HttpVersion;
 import io.netty.handler.codec.http.LastHttpContent;
-import io.netty.handler.codec.http.TooLongHttpHeaderException;
-import io.netty.handler.codec.http.TooLongHttpLineException;
 import io.netty.util.ReferenceCountUtil;
 import java.io.BufferedOutputStream;
 import java.io.IOException;
@@ -34,6 +32,7 @@ import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
@@ -65,8 +64,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
    */
   private static final int MAX_DISCARDED_BYTES = 16 << 20;
 
-  private static final int MAX_REASON_CHARS = 100;
-
   private enum State {
     /** Waits for a request. */
     IDLE,
@@ -81,6 +78,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private final HttpConnections port;
   private final RequestAuthenticator authenticator;
   private final Channel channel;
+  private final Holdings holdings = new Holdings();
+  final HttpMemory memory;
 
   private State state = State.IDLE;
   private long deadlineNanos;
@@ -93,8 +92,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   /** The body of the response that is being streamed, or null. */
   private @Nullable ChunkedBody streamed;
 
-  /** Runs if the caller disconnects before the response ends; may be null. */
-  private @Nullable Runnable onDisconnect;
+  /** Whether the request ends as soon as its caller disconnects. */
+  private boolean endsOnDisconnect;
+
+  /** The threads that write a body. One uses its request until it notices a disconnect. */
+  private int writers;
+
+  private @Nullable Future<?> nextCheck;
 
   private boolean isHead;
   private boolean http10;
@@ -123,6 +127,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     this.authenticator = authenticator;
     this.route = port.routes.unknown();
     this.channel = channel;
+    this.memory = new HttpMemory(port.admission, holdings, channel);
+    holdings.onClose(authenticator::close);
+    holdings.onClose(this::abandonRequest);
+    channel.closeFuture().addListener(_ -> channel.eventLoop().execute(holdings::close));
   }
 
   @Override
@@ -193,6 +201,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
       return;
     }
     state = State.RECEIVING;
+    memory.onHead(next);
     fullyReceived = false;
     deadlineNanos = now() + GRACE_NANOS;
     isHead = next.method().equals(HttpMethod.HEAD);
@@ -201,8 +210,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     route = port.routes.unknown();
     IncomingRequest incoming;
     try {
-      checkDecoded(next.decoderResult());
-      String uri = originForm(next.uri());
+      RequestSyntax.checkDecoded(next.decoderResult());
+      String uri = RequestSyntax.originForm(next.uri());
       int queryStart = uri.indexOf('?');
       String path = queryStart < 0 ? uri : uri.substring(0, queryStart);
       String query = queryStart < 0 ? null : uri.substring(queryStart + 1);
@@ -276,50 +285,13 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     return complete;
   }
 
-  /**
-   * Converts a request target to origin form (RFC 9112, section 3.2). Proxies may send an absolute
-   * URL, and {@code *} denotes the server as a whole.
-   */
-  private static String originForm(String uri) {
-    if (uri.equals("*")) {
-      return "/";
-    }
-    int authority = uri.startsWith("/") ? -1 : uri.indexOf("://");
-    if (authority < 0) {
-      return uri;
-    }
-    int end = authority + 3;
-    while (end < uri.length() && uri.charAt(end) != '/' && uri.charAt(end) != '?') {
-      end++;
-    }
-    return uri.startsWith("/", end) ? uri.substring(end) : "/" + uri.substring(end);
-  }
-
-  private static void checkDecoded(DecoderResult result) {
-    if (!result.isFailure()) {
-      return;
-    }
-    Throwable cause = result.cause();
-    if (cause instanceof TooLongHttpLineException) {
-      throw HttpProblem.refused(414, "TOO_LARGE", "the request's first line is too long");
-    }
-    if (cause instanceof TooLongHttpHeaderException) {
-      throw HttpProblem.refused(431, "TOO_LARGE", "the request's headers are too large");
-    }
-    String reason = String.valueOf(cause.getMessage());
-    throw HttpProblem.badRequest(
-        "the request is malformed: "
-            + reason.substring(0, Math.min(reason.length(), MAX_REASON_CHARS))
-            + (reason.startsWith("invalid version") ? "; write a blank in the path as %20" : ""));
-  }
-
   private void receiveBody(HttpContent part) {
     WebRequest incoming = request;
     if (incoming == null) {
       throw new IllegalStateException("a body without a request");
     }
     try {
-      checkDecoded(part.decoderResult());
+      RequestSyntax.checkDecoded(part.decoderResult());
       deadlineNanos += part.content().readableBytes() * NANOS_PER_BYTE;
       incoming.add(part.content());
       if (part instanceof LastHttpContent) {
@@ -349,7 +321,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
-    if (event instanceof ChannelInputShutdownEvent && onDisconnect != null) {
+    if (event instanceof ChannelInputShutdownEvent && endsOnDisconnect) {
       channel.close();
     } else if (event instanceof ChannelInputShutdownEvent) {
       inputEnded = true;
@@ -369,9 +341,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   // ---- handling ----
 
-  /** Registers the disconnect action and keeps reading, as only a read detects a disconnect. */
-  void watchForDisconnect(Runnable action) {
-    onDisconnect = action;
+  /** Keeps reading, as only a read detects a disconnect. */
+  void watchForDisconnect() {
+    endsOnDisconnect = true;
     channel.read();
   }
 
@@ -469,16 +441,23 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     ChannelFuture headers =
         channel.writeAndFlush(response.toNetty(isHead, closes || isHead, http10));
     if (isHead) {
-      headers.addListener(ChannelFutureListener.CLOSE); // also ends the stream
+      headers.addListener(_ -> onSent(false, true));
+      return;
     }
     streamed = chunks;
-    chunks.open(channel, () -> deadlineNanos = now() + GRACE_NANOS, ok -> onSent(ok, closes));
+    ChannelHandlerContext codec = channel.pipeline().context(HttpServerCodec.class);
+    if (codec == null || !channel.isActive()) {
+      onSent(false, true);
+      return;
+    }
     if (response.writer != null) {
       write(response.writer, chunks);
     }
+    chunks.open(new ChunkedBody.Sink(codec, !http10, memory, ok -> onBodyEnded(ok, closes)));
   }
 
   private void write(WebResponse.Stream writer, ChunkedBody body) {
+    writers++;
     OutputStream out =
         new BufferedOutputStream(new ResponseStream(body), ResponseStream.CHUNK_BYTES);
     runBlocking(() -> {
@@ -488,18 +467,33 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         body.end();
       } catch (IOException e) {
         log.debug("the caller disconnected before its response was written", e);
-        onLoop(() -> onSent(false, true));
       } catch (RuntimeException e) {
         // The caller sees a truncated response.
         log.error("a response failed after its headers were sent", e);
-        onLoop(() -> onSent(false, true));
+        channel.close();
       }
+      onLoop(this::onWriterEnded);
     });
+  }
+
+  private void onWriterEnded() {
+    if (--writers == 0 && !channel.isActive() && state != State.HANDLING) {
+      releaseRequest();
+    }
+  }
+
+  private void onBodyEnded(boolean success, boolean last) {
+    if (success) {
+      onSent(true, last);
+    } else {
+      channel.close();
+    }
   }
 
   private void onSent(boolean success, boolean last) {
     streamed = null;
-    onDisconnect = null;
+    endsOnDisconnect = false;
+    memory.onRequestEnded();
     releaseRequest();
     if (!success) {
       channel.close();
@@ -534,26 +528,33 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   }
 
   private void scheduleCheck(long delayNanos) {
-    channel.eventLoop().schedule(this::checkDeadline, delayNanos, TimeUnit.NANOSECONDS);
+    nextCheck = channel.eventLoop().schedule(this::checkDeadline, delayNanos, TimeUnit.NANOSECONDS);
   }
 
   private void checkDeadline() {
     if (!channel.isActive()) {
       return;
     }
-    long remainingNanos = deadlineNanos - now();
-    // isSent() means that all chunks written so far have been sent; more may follow.
-    boolean waitsForServer = state == State.HANDLING || (streamed != null && streamed.isSent());
-    if (waitsForServer) {
+    long remainingNanos = streamed == null ? deadlineNanos - now() : remainingNanos(streamed);
+    if (state == State.HANDLING) {
       scheduleCheck(GRACE_NANOS);
     } else if (remainingNanos > 0) {
-      scheduleCheck(remainingNanos);
+      scheduleCheck(streamed == null ? remainingNanos : Math.min(remainingNanos, GRACE_NANOS));
     } else if (state == State.RECEIVING) {
       refuse(HttpProblem.refused(408, "TIMEOUT", "the request arrived too slowly"));
       scheduleCheck(GRACE_NANOS);
     } else {
       channel.close();
     }
+  }
+
+  /** Returns how much longer a streamed body may wait for a client that reads nothing. */
+  private long remainingNanos(ChunkedBody body) {
+    long extraNanos =
+        EventStream.isMemoryShort(port.admission.memory())
+            ? 0
+            : Math.min(body.unsentBytes() * NANOS_PER_BYTE, IDLE_NANOS - GRACE_NANOS);
+    return GRACE_NANOS + extraNanos - body.stalledNanos(now());
   }
 
   /** Closes the connection now if it is idle, otherwise after the response. */
@@ -565,19 +566,19 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     });
   }
 
-  @Override
-  public void channelInactive(ChannelHandlerContext context) {
-    Runnable action = onDisconnect;
-    if (action != null) {
-      onDisconnect = null;
-      action.run();
+  /** Ends the request of a closed connection, unless work still uses it. That work then ends it. */
+  private void abandonRequest() {
+    if (nextCheck != null) {
+      nextCheck.cancel(false); // it would keep the connection in memory
     }
     messages.forEach(ReferenceCountUtil::release);
     messages.clear();
-    if (state == State.RECEIVING) {
-      releaseRequest(); // in later states the response's write fails and releases it
+    if (streamed != null) {
+      streamed.close();
     }
-    authenticator.close();
+    if (endsOnDisconnect || (state != State.HANDLING && writers == 0)) {
+      releaseRequest();
+    }
   }
 
   @Override

@@ -130,15 +130,25 @@ public final class HttpConnections implements AutoCloseable {
       return;
     }
     connections.add(channel);
-    channel
-        .pipeline()
-        .addLast(
-            new HttpServerCodec(
-                new HttpDecoderConfig()
-                    .setMaxInitialLineLength(maxLineBytes)
-                    .setMaxHeaderSize(MAX_HEADER_BYTES)),
-            new HttpConnection(
-                this, new RequestAuthenticator(admission, proxies, address, channel), channel));
+    detectDeadPeer(channel);
+    HttpConnection connection =
+        new HttpConnection(
+            this, new RequestAuthenticator(admission, proxies, address, channel), channel);
+    HttpDecoderConfig limits =
+        new HttpDecoderConfig()
+            .setMaxInitialLineLength(maxLineBytes)
+            .setMaxHeaderSize(MAX_HEADER_BYTES);
+    channel.pipeline().addLast(connection.memory, new HttpServerCodec(limits), connection);
+  }
+
+  /**
+   * Ends the connection when the client's machine falls silent. With the system's defaults that
+   * takes two hours, or a quarter of an hour while a watch sends its position.
+   */
+  private static void detectDeadPeer(Channel channel) {
+    channel.config().setOption(ChannelOption.SO_KEEPALIVE, true);
+    channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
+    channel.config().setOption(EpollChannelOption.TCP_USER_TIMEOUT, 2_000 * KEEP_ALIVE_SECONDS);
   }
 
   /** Enforces the per-address limit, so that one caller cannot use up all connections. */
@@ -156,9 +166,6 @@ public final class HttpConnections implements AutoCloseable {
    * event loop, before the pipeline forwards the first byte.
    */
   public void adopt(Channel channel) {
-    // Start TCP keepalive probes early. With the system's default, detecting that the peer of an
-    // idle connection is dead takes two hours.
-    channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
     serve(channel, MAX_LINE_BYTES);
     HttpConnection connection = channel.pipeline().get(HttpConnection.class);
     if (connection != null) {

@@ -117,6 +117,10 @@ public final class JsonBytes {
     }
   }
 
+  public byte[] toByteArray() {
+    return Arrays.copyOf(bytes, length);
+  }
+
   /** Returns the written bytes without copying them. Nothing may be appended afterwards. */
   public ByteBuffer toBuffer() {
     return ByteBuffer.wrap(bytes, 0, length);

@@ -48,7 +48,7 @@ final class ResponseStream extends OutputStream {
       Thread.currentThread().interrupt();
       throw new IOException("the server is closing", e);
     }
-    if (body.hasFailed()) {
+    if (body.isClosed()) {
       throw new IOException("the caller has disconnected");
     }
   }

@@ -106,11 +106,13 @@ public final class WebRequest {
   }
 
   /**
-   * Registers an action to run if the caller disconnects before the response ends. A half-close
-   * then counts as a disconnect. Only a {@link Handler.Async} may call this, before it returns.
+   * Registers an action that ends the request's work. It runs when the response has ended, or as
+   * soon as the caller disconnects, which a half-close then counts as. Only a {@link Handler.Async}
+   * may call this, before it returns.
    */
   public void onDisconnect(Runnable action) {
-    connection.watchForDisconnect(action);
+    permit.holdings().onClose(action);
+    connection.watchForDisconnect();
   }
 
   // ---- receiving ----

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.SessionConnection;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +20,19 @@ interface ClientConnection extends SessionConnection {
    * had no capacity for it.
    */
   void retryAdmission();
+
+  /** Closes the connection to free its memory. Any thread may call this method. */
+  void evict();
+
+  @Override
+  default String callerName() {
+    return client().identity.caller().shareName();
+  }
+
+  @Override
+  default RespVersion version() {
+    return client().version;
+  }
 
   /** Enforces the connection's timeouts. This method is called once per second. */
   void checkTimeouts();

@@ -24,6 +24,9 @@ enum CloseReason {
   REPLY_MEMORY_EXHAUSTED(
       DropReason.MEMORY,
       "the balancer has no memory for all replies, and this connection has the most"),
+  IDLE_WITH_LARGE_INPUT(
+      DropReason.MEMORY,
+      "it kept a large MULTI or WATCH open and idle for 30 seconds while others waited for its memory"),
   /**
    * A command that cannot safely be skipped, such as MULTI or SUBSCRIBE, timed out while waiting
    * for memory or for a place among the operations in flight.

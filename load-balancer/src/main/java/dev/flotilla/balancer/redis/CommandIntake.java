@@ -6,6 +6,7 @@ import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.memory.ConnectionMemory;
 import dev.flotilla.redis.resp.Decoded;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
@@ -18,9 +19,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Passes a Redis connection's commands from its reader to its session (the queue that executes them
  * in order), with backpressure. A command waits until admission control has reserved memory and
- * capacity for it, and is rejected if the wait times out. Partly received commands could deadlock
- * by waiting for each other's memory, so such a command may instead continue on a loan: one of a
- * few permits to use memory without a reservation.
+ * capacity for it, and is rejected if the wait times out. See {@link ConnectionMemory}.
  *
  * <p>A {@link PortCommand} is a command's entry in the Redis port's command table. Its {@code
  * sessionHandling} identifies the commands that the session treats specially, such as EXEC and
@@ -58,10 +57,10 @@ final class CommandIntake {
   private int window = INITIAL_WINDOW;
   private long waitingSinceNanos;
 
-  /** The time at which the wait began, or the connections that hold loans last made progress. */
+  /** The time at which the wait began, or the connections ahead last made progress. */
   private long progressNanos;
 
-  /** The last reading of the counter that rises when connections that hold loans make progress. */
+  /** The last reading of the counter that rises when the connections ahead make progress. */
   private long seenProgress;
 
   /**
@@ -89,17 +88,13 @@ final class CommandIntake {
     this.client = client;
   }
 
-  /**
-   * Submits as many commands as admission control allows, and returns whether it submitted any.
-   *
-   * @param isNextInLine whether all connections that have waited longer have just been retried
-   */
-  boolean submitAvailable(boolean isNextInLine, long now) {
+  /** Submits as many commands as admission control allows, and returns whether it submitted any. */
+  boolean submitAvailable(long now) {
     delayedPublish = false;
     int before = client.session.pendingCount();
     boolean hasCapacity = true;
     while (hasCapacity && !reader.isEmpty() && maySubmitMore()) {
-      hasCapacity = processNext(isNextInLine, now);
+      hasCapacity = processNext(now);
     }
     setWaiting(!hasCapacity, now);
     return client.session.pendingCount() > before;
@@ -127,11 +122,11 @@ final class CommandIntake {
   }
 
   /**
-   * Returns whether the connection is waiting for other connections to release a loan, in which
+   * Returns whether the connection is waiting for other connections to end their turn, in which
    * case a stall is not the client's fault.
    */
-  boolean waitsForLoan(long now) {
-    return awaitsCapacity && memory.needsLoan() && !hasTimedOut(now);
+  boolean waitsForTurn(long now) {
+    return awaitsCapacity && memory.needsTurn() && !hasTimedOut(now);
   }
 
   boolean awaitsCapacity() {
@@ -154,7 +149,7 @@ final class CommandIntake {
   }
 
   /** Decodes or submits the next command. Returns false if the connection must wait. */
-  private boolean processNext(boolean isNextInLine, long now) {
+  private boolean processNext(long now) {
     // A balancer that has just started briefly waits for the cluster's metadata, such as the users
     // and roles (access rules).
     if (clients.isStarting()) {
@@ -166,7 +161,7 @@ final class CommandIntake {
     }
     switch (next) {
       case null -> {
-        if (reader.isInsideCommand() && !hasMemory(isNextInLine)) {
+        if (reader.isInsideCommand() && !memory.mayReceive()) {
           return awaitMemory(now);
         }
         reader.decode(client.identity.isAuthenticated(), client.session.retainedBytes(), now);
@@ -176,10 +171,10 @@ final class CommandIntake {
         }
       }
       case Decoded.Command decoded -> {
-        return submit(decoded, isNextInLine, now);
+        return submit(decoded, now);
       }
       case Decoded.Oversized oversized -> {
-        if (!memory.tryReserve() && !memory.needsLoan()) {
+        if (!memory.tryReserve() && !memory.needsTurn()) {
           return rejectIfTimedOut(oversized.error(), now);
         }
         rejectOversized(oversized, now);
@@ -212,13 +207,13 @@ final class CommandIntake {
     clients.metrics().limitExceeded(limit, name, key, error.text().toStringUtf8());
   }
 
-  private boolean submit(Decoded.Command decoded, boolean isNextInLine, long now) {
+  private boolean submit(Decoded.Command decoded, long now) {
     PortCommand command = service.find(decoded.arguments());
     var _ = client.identity.permit(); // charges resource use to the current user
-    if ((retriesRead && !memory.mayRetryRead(isNextInLine)) || !hasMemory(isNextInLine)) {
+    if ((retriesRead && !memory.mayRetryRead()) || !memory.mayReceive()) {
       return awaitMemory(now);
     }
-    InputLimits limits = clients.memoryLimits().inputLimits;
+    InputLimits limits = clients.inputLimits();
     if (command != null
         && decoded.arguments().size() > limits.maxKeys()
         && command.spec.keys(decoded.arguments()).size() > limits.maxKeys()) {
@@ -288,19 +283,13 @@ final class CommandIntake {
         && (!client.session.isRefusing() || command.sessionHandling().changesSubscriptions());
   }
 
-  private boolean hasMemory(boolean isNextInLine) {
-    return memory.tryReserve() || memory.mayBorrow(isNextInLine);
-  }
-
   /**
-   * Works like {@link #rejectIfTimedOut}, but restarts the timeout whenever the connections that
-   * hold loans make progress. The timeout also restarts while the reading of a large command has to
-   * wait for another large command or reply to finish.
+   * Works like {@link #rejectIfTimedOut}, but restarts the timeout whenever the connections ahead
+   * make progress.
    */
   private boolean awaitMemory(long now) {
-    long progress = memory.loanProgress(retriesRead);
-    if ((progress != seenProgress || memory.isLargeInputPaused())
-        && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
+    long progress = memory.progressAhead(retriesRead);
+    if (progress != seenProgress && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
       seenProgress = progress;
       progressNanos = now;
     }

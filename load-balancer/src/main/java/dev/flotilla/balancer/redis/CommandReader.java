@@ -5,6 +5,7 @@ import dev.flotilla.redis.resp.Decoded;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.RespDecoder;
 import io.netty.buffer.ByteBuf;
+import io.netty.buffer.ByteBufUtil;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.List;
@@ -30,12 +31,7 @@ final class CommandReader {
   private static final long NANOS_PER_BYTE = TimeUnit.SECONDS.toNanos(1) / (16 << 10);
 
   private final RespDecoder decoder;
-  private final Queue<ByteBuf> buffers = new ArrayDeque<>(1);
-
-  /**
-   * The undecoded remainder of the first buffer, or null if decoding of that buffer has not begun.
-   */
-  private @Nullable ByteBuffer unread;
+  private final Queue<ByteBuffer> buffers = new ArrayDeque<>(1);
 
   private long bufferedBytes;
   private long receivedBytes;
@@ -53,10 +49,15 @@ final class CommandReader {
     decoder = new RespDecoder(limits);
   }
 
+  /**
+   * Copies the bytes and releases their buffer, so that a waiting client holds no direct memory.
+   */
   void add(ByteBuf bytes) {
-    receivedBytes += bytes.readableBytes();
-    bufferedBytes += bytes.capacity() + BUFFER_OVERHEAD_BYTES;
-    buffers.add(bytes);
+    byte[] copy = ByteBufUtil.getBytes(bytes);
+    bytes.release();
+    receivedBytes += copy.length;
+    bufferedBytes += copy.length + BUFFER_OVERHEAD_BYTES;
+    buffers.add(ByteBuffer.wrap(copy));
   }
 
   /** Whether the reader needs more bytes to make progress. */
@@ -90,6 +91,10 @@ final class CommandReader {
     return next instanceof Decoded.Command decoded ? decoded.arguments() : decoder.argumentsSoFar();
   }
 
+  long readAheadBytes() {
+    return Math.min(bufferedBytes, READ_AHEAD_BYTES);
+  }
+
   long backlogBytes() {
     return Math.max(0, bufferedBytes - READ_AHEAD_BYTES);
   }
@@ -114,7 +119,7 @@ final class CommandReader {
    *     keys, which counts against the command's size limit
    */
   void decode(boolean authenticated, long retainedBytes, long nowNanos) {
-    ByteBuffer bytes = unread == null ? buffers.element().nioBuffer() : unread;
+    ByteBuffer bytes = buffers.element();
     int before = bytes.remaining();
     if (!decoder.isInsideCommand()) {
       extendDeadline(nowNanos);
@@ -126,11 +131,8 @@ final class CommandReader {
 
     deadlineNanos +=
         Math.min(consumedBytes * NANOS_PER_BYTE, nowNanos + GRACE_NANOS - deadlineNanos);
-    unread = bytes.hasRemaining() ? bytes : null;
-    if (unread == null) {
-      ByteBuf used = buffers.remove();
-      bufferedBytes -= used.capacity() + BUFFER_OVERHEAD_BYTES;
-      used.release();
+    if (!bytes.hasRemaining()) {
+      bufferedBytes -= buffers.remove().capacity() + BUFFER_OVERHEAD_BYTES;
     }
   }
 
@@ -160,9 +162,9 @@ final class CommandReader {
   /** Drops all input. No more bytes may be added. */
   void clear() {
     expectsMore = false;
-    buffers.forEach(ByteBuf::release);
+
     buffers.clear();
-    unread = null;
+
     bufferedBytes = 0;
     next = null;
     var _ = decoder.skipCommand();

@@ -9,6 +9,7 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.engine.RedisEngine;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.EngineEnvironment;
+import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.view.CommandError;
@@ -45,7 +46,8 @@ final class CommandService {
 
   CommandService(RedisHost host, RedisClients clients, Workers workers, int port) {
     this.host = host;
-    LocalCommands local = new LocalCommands(RedisCommands.builder());
+    LocalCommands local =
+        new LocalCommands(RedisCommands.builder(host.admission().memory(), clients.engineLoop()));
     ConnectionCommands.register(local);
     new ClientCommands(clients).register(local);
     new TrackingCommands(clients).register(local);
@@ -71,12 +73,13 @@ final class CommandService {
                 clients.engineLoop(),
                 workers,
                 host.watches(),
-                clients::redisRelease),
+                clients::redisRelease,
+                host.admission().memory()),
             // The cluster's value size limit, or the lowest possible one until it is known.
             host.admission()::conservativeMaxValueBytes,
             // The limits for large jobs: commands, scripts and MULTIs that are too big for an
             // optimistic transaction, and lock their keys instead.
-            clients.memoryLimits().largeJobs.withRemainingQuota(host.quotas()::remainingBytes),
+            LargeJobOptions.DEFAULT.withRemainingQuota(host.quotas()::remainingBytes),
             clients.metrics());
     // Connects each event loop that serves connections, with its read cache, to the engine. The
     // engine itself runs on a single event loop.

@@ -7,14 +7,8 @@ import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import org.jspecify.annotations.Nullable;
 
-/**
- * The resources that a Redis connection holds from admission control: reserved memory, and at most
- * one unit of the limit on requests in flight. As with a small HTTP request, the first {@link
- * AdmissionControl#SMALL_BYTES} need no reservation.
- */
-final class ConnectionQuota {
-  /** The granularity of reservations, which lets most commands avoid admission control's lock. */
-  private static final int STEP_BYTES = 16 << 10;
+/** The caller of a Redis connection, and its one place among the requests in flight. */
+final class ConnectionQuota implements AutoCloseable {
 
   private final AdmissionControl admission;
 
@@ -24,7 +18,6 @@ final class ConnectionQuota {
    */
   private volatile Permit permit;
 
-  private long reservedBytes;
   private @Nullable RequestKind countedKind;
   private boolean closed;
 
@@ -47,33 +40,6 @@ final class ConnectionQuota {
   }
 
   /**
-   * Resizes the memory reservation. Returns false, without changing it, if too little memory is
-   * available.
-   *
-   * @param headroomBytes the memory that a growing reservation must leave free for other requests
-   */
-  boolean tryResize(long bytes, long headroomBytes) {
-    long steps = Math.ceilDiv(Math.max(0, bytes - AdmissionControl.SMALL_BYTES), STEP_BYTES);
-    long missing = steps * STEP_BYTES - reservedBytes;
-    if (missing > 0 && !permit.bodyMemory().tryAdd(missing + headroomBytes)) {
-      return false;
-    }
-    if (missing != 0) {
-      permit.bodyMemory().release(missing < 0 ? -missing : headroomBytes);
-    }
-    reservedBytes += missing;
-    return true;
-  }
-
-  /**
-   * Returns the memory that the connection may use: the reserved bytes plus those that need no
-   * reservation.
-   */
-  long heldBytes() {
-    return AdmissionControl.SMALL_BYTES + reservedBytes;
-  }
-
-  /**
    * Counts the connection as an in-flight request of this kind, such as a data operation or a long
    * wait. Returns false if that kind's limit is reached.
    */
@@ -85,11 +51,14 @@ final class ConnectionQuota {
   }
 
   void stopCounting() {
-    permit.stopCounting();
-    countedKind = null;
+    if (countedKind != null) {
+      permit.stopCounting();
+      countedKind = null;
+    }
   }
 
-  void close() {
+  @Override
+  public void close() {
     closed = true;
     release();
   }
@@ -97,7 +66,7 @@ final class ConnectionQuota {
   private void release() {
     permit.close();
     admission.disconnect(permit.caller());
-    reservedBytes = 0;
+
     countedKind = null;
   }
 }

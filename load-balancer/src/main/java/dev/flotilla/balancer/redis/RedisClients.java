@@ -2,7 +2,12 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.cache.CacheLoop;
+import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.SharedBuffers;
 import dev.flotilla.proto.level.Levels;
+import dev.flotilla.redis.memory.ConnectionMemory;
+import dev.flotilla.redis.resp.Broadcast;
+import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.RedisRelease;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
@@ -49,7 +54,12 @@ final class RedisClients {
   private final RedisHost host;
   private final List<ConnectionLoop> loops;
   private final RedisMetrics metrics;
-  private final OverflowMemory overflow;
+  private final InputLimits inputLimits;
+
+  final ConnectionMemory.Queues memoryQueues;
+
+  final SharedBuffers<Broadcast> broadcasts;
+
   private final long startNanos;
   private final AtomicLong lastId = new AtomicLong();
   private final AtomicInteger closedSinceCheck = new AtomicInteger();
@@ -71,7 +81,10 @@ final class RedisClients {
     this.loops = caches.stream().map(cache -> new ConnectionLoop(cache, host::nanoTime)).toList();
 
     this.metrics = metrics;
-    this.overflow = new OverflowMemory(host.admission().limits());
+    MemoryPool pool = host.admission().memory();
+    this.inputLimits = InputLimits.forJobMemory(pool.plan().commandBytes());
+    this.memoryQueues = new ConnectionMemory.Queues(pool);
+    this.broadcasts = new SharedBuffers<>(pool, messages -> messages.heapBytes);
     this.startNanos = host.nanoTime();
   }
 
@@ -91,12 +104,12 @@ final class RedisClients {
     return metrics;
   }
 
-  /**
-   * Returns the limits on unreserved memory. Connections normally reserve memory before using it,
-   * but a partly received command or a reply may exceed its reservation.
-   */
-  OverflowMemory memoryLimits() {
-    return overflow;
+  InputLimits inputLimits() {
+    return inputLimits;
+  }
+
+  long maxReplyBytes() {
+    return host.admission().memory().plan().commandBytes();
   }
 
   int maxConnections() {

@@ -2,12 +2,15 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.ConnectionBuffers;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
+import dev.flotilla.memory.Holdings;
 import dev.flotilla.redis.command.CommandSpec;
+import dev.flotilla.redis.memory.ConnectionMemory;
 import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.session.PendingCommand;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.view.RedisLimit;
@@ -42,13 +45,6 @@ import org.slf4j.LoggerFactory;
 final class RedisConnection extends ChannelInboundHandlerAdapter implements ClientConnection {
   private static final Logger log = LoggerFactory.getLogger(RedisConnection.class);
 
-  /** The timeout for unread replies. Such a client is gone, or would soon exhaust memory. */
-  private static final long UNREAD_NANOS = TimeUnit.SECONDS.toNanos(60);
-
-  /** The shorter timeout while unread replies take much memory, or delay the next command. */
-  private static final long SHORT_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-  private static final long LOGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
   private static final long LINGER_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   /** The most input to discard while the client has yet to read why it is being disconnected. */
@@ -80,15 +76,18 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   private final Channel channel;
+  private final ConnectionLoop loop;
   private final RedisClients clients;
   private final CommandService service;
   private final RedisCommandRecorder recorder;
+  private final Holdings holdings = new Holdings();
   private final ConnectionQuota quota;
   private final RedisClient client;
   private final CommandReader reader;
   private final ReplyWriter writer;
   private final ConnectionMemory memory;
   private final CommandIntake intake;
+  private final ConnectionTimeouts timeouts;
 
   /** Delays a transient error until the client stops sending, to reject its whole pipeline. */
   private final RefusedPipeline refusedPipeline;
@@ -106,8 +105,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   /** Whether more input had already arrived when the latest reply became ready. */
   private boolean hadMoreInput;
 
-  /** When the connection was last seen authenticated, or began to linger. */
-  private long graceSinceNanos;
+  private long lingeringSinceNanos;
 
   RedisConnection(
       Channel channel,
@@ -118,25 +116,44 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       PortKind port) {
     AdmissionControl admission = clients.host().admission();
     this.channel = channel;
+    this.loop = loop;
     this.clients = clients;
     this.service = service;
-    this.quota = new ConnectionQuota(admission, RedisClients.hostOf(channel));
-    this.reader = new CommandReader(clients.memoryLimits().inputLimits);
-    this.writer = new ReplyWriter(channel, clients, this::scheduleProcessing);
+    this.quota = holdings.add(new ConnectionQuota(admission, RedisClients.hostOf(channel)));
+    ConnectionBuffers buffers =
+        new ConnectionBuffers(admission, holdings, this::evict, this::isNoEvict);
+    this.reader = new CommandReader(clients.inputLimits());
+    this.writer = new ReplyWriter(channel, clients, buffers, this::scheduleProcessing);
     this.refusedPipeline =
         new RefusedPipeline(channel.eventLoop(), reader, this::scheduleProcessing);
     this.tlsCloseDelay = tls ? new CloseNotifyDelay(this::hasPendingReplies) : null;
     if (tlsCloseDelay != null) {
       channel.pipeline().addFirst(tlsCloseDelay);
     }
-    this.graceSinceNanos = now();
+
     this.recorder = new RedisCommandRecorder(admission.recorder(), clients.metrics(), now());
     ClientIdentity identity = new ClientIdentity(admission, quota, tls, clients.isAnonymous(port));
     SessionContext sessions = service.sessionContextOf(loop);
     this.client = new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, port);
-    this.memory = new ConnectionMemory(client, quota, clients.memoryLimits(), reader);
+    this.memory =
+        new ConnectionMemory(
+            clients.memoryQueues, holdings, new HeldMemory(client, quota, reader, writer, buffers));
     this.intake = new CommandIntake(client, clients, service, quota, memory, reader);
+    this.timeouts = new ConnectionTimeouts(client, reader, writer, memory, intake, now());
     loop.add(this);
+    holdings.onClose(() -> loop.remove(this));
+    holdings.onClose(writer::discard);
+    holdings.onClose(intake::stop);
+    holdings.onClose(this::dropPendingCommands);
+  }
+
+  private boolean isNoEvict() {
+    return client != null && client.noEvict; // null during construction
+  }
+
+  @Override
+  public void evict() {
+    loop.execute(() -> close(CloseReason.REPLY_MEMORY_EXHAUSTED));
   }
 
   @Override
@@ -146,7 +163,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
 
   @Override
   public long memoryBytes() {
-    return memory.usedBytes();
+    return memory.usedBytes() + writer.sharedBytes();
   }
 
   @Override
@@ -190,7 +207,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       }
       client.identity.readCertificate(TlsDetector.session(channel));
     }
-    advance(false);
+    advance();
   }
 
   @Override
@@ -229,7 +246,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       close(null);
     } else {
       processPending();
-      advance(false);
+      advance();
     }
   }
 
@@ -239,16 +256,15 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
 
   @Override
   public void retryAdmission() {
-    advance(true);
+    advance();
   }
 
-  /** Submits commands. {@code isNextInLine}: it is this connection's turn for scarce memory. */
-  private void advance(boolean isNextInLine) {
+  private void advance() {
     if (state != State.OPEN) {
       return;
     }
     long now = now();
-    if (intake.submitAvailable(isNextInLine, now)) {
+    if (intake.submitAvailable(now)) {
       writer.extendDeadline(now); // a client may write a whole pipeline before it reads
       client.session.advance();
     }
@@ -259,15 +275,14 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
     updateReservations();
     // Keep reading to see a blocked client disconnect, or to let a client finish writing its
-    // pipeline, so that it starts to read the replies. A loan is a permit to overdraw, that is, to
-    // use memory that admission control could not reserve.
+    // pipeline, so that it starts to read the replies.
     setReading(
         reader.isEmpty()
             || isBlocked()
             || (!reader.isFull()
                 && intake.awaitsCapacity()
                 && !writer.isEmpty()
-                && !intake.waitsForLoan(now)));
+                && !intake.waitsForTurn(now)));
   }
 
   /** Returns whether to close now. Closing mid-pipeline would make the client resend it all. */
@@ -311,11 +326,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   public void onDenied(ByteString key, boolean write) {
     Permit permit = client.identity.permit();
     permit.audit().logDenial(permit.caller(), write ? "redis write" : "redis read", List.of(key));
-  }
-
-  @Override
-  public RespVersion version() {
-    return client.version;
   }
 
   @Override
@@ -374,7 +384,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   private boolean tryKeepReply(ReceivedCommand answered, long bytes) {
-    long maxBytes = clients.memoryLimits().maxReplyBytes();
+    long maxBytes = clients.maxReplyBytes();
     if (bytes > maxBytes) {
       Reply.Failure error = ReplyWriter.tooLarge(maxBytes); // already queued by the writer
       intake.reportLimit(RedisLimit.MEMORY, answered.command, answered.arguments, error);
@@ -412,6 +422,19 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   @Override
+  public void push(Broadcast messages) {
+    if (state != State.OPEN && state != State.FINISHING) {
+      return;
+    }
+    if (writer.holdsTooManyEvents()) {
+      close(CloseReason.REPLY_MEMORY_EXHAUSTED);
+    } else {
+      scheduleProcessing();
+      writer.add(client.version, messages, now());
+    }
+  }
+
+  @Override
   public boolean beginWaiting() {
     if (!quota.countAs(RequestKind.WAITING)) {
       return false;
@@ -437,10 +460,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   private void scheduleProcessing() {
-    client.loop.checkInEventLoop();
+    loop.checkInEventLoop();
     if (!isScheduled) {
       isScheduled = true;
-      client.loop.scheduleProcessing(this);
+      loop.scheduleProcessing(this);
     }
   }
 
@@ -470,7 +493,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       var _ = client.session.unblock(false);
     }
     if (state == State.OPEN && (!reader.isEmpty() || clients.isStopping())) {
-      advance(false);
+      advance();
     } else if (state == State.FINISHING && isIdle()) {
       closeOrLinger();
     }
@@ -483,43 +506,24 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   public void checkTimeouts() {
     long now = now();
     if (state == State.LINGERING) {
-      if (now - graceSinceNanos > LINGER_NANOS) {
+      if (now - lingeringSinceNanos > LINGER_NANOS) {
         close(null);
       }
       return;
     }
-    if (!reader.isEmpty()) {
-      reader.extendDeadline(now); // the balancer, not the client, is causing the delay
-    }
-    if (client.identity.mayUsePort()) {
-      graceSinceNanos = now;
-    } else if (isBlocked() || now - graceSinceNanos > LOGIN_NANOS) {
-      close(isBlocked() ? CloseReason.LOGIN_ENDED : CloseReason.NO_LOGIN);
-      return;
-    }
-    // Other connections may be waiting for this one's loans. Tell them whether it is progressing.
-    memory.reportProgress();
-    if (intake.waitsForLoan(now)) {
-      writer.extendDeadline(now); // the client may be stuck writing while we wait for memory
-    }
-    boolean holdsMemory =
-        intake.awaitsCapacity()
-            || memory.isOverdrawn()
-            || writer.heapBytes() > CommandIntake.WINDOW_BYTES;
-    if (writer.stalledNanos(now) > (holdsMemory ? SHORT_UNREAD_NANOS : UNREAD_NANOS)) {
-      CloseReason reason =
-          holdsMemory ? CloseReason.LARGE_REPLIES_UNREAD : CloseReason.REPLIES_UNREAD;
-      if (state == State.OPEN && !reader.isBetweenCommands()) {
-        // The client may be stuck writing. Discarding its input gives it one more chance to read.
-        writer.extendDeadline(now);
-        fail(reason.errorReply(), reason);
-      } else {
-        close(reason);
+    CloseReason reason = timeouts.check(now);
+    boolean isUnread =
+        reason == CloseReason.REPLIES_UNREAD || reason == CloseReason.LARGE_REPLIES_UNREAD;
+    if (reason == CloseReason.SLOW_COMMAND) {
+      if (state == State.OPEN) {
+        fail(Reply.error("ERR Protocol error: the command arrived too slowly"), reason);
       }
-    } else if (state == State.OPEN && reader.isTooSlow(now)) {
-      fail(
-          Reply.error("ERR Protocol error: the command arrived too slowly"),
-          CloseReason.SLOW_COMMAND);
+    } else if (reason != null && isUnread && state == State.OPEN && !reader.isBetweenCommands()) {
+      // The client may be stuck writing. Discarding its input gives it one more chance to read.
+      writer.extendDeadline(now);
+      fail(reason.errorReply(), reason);
+    } else if (reason != null) {
+      close(reason);
     }
   }
 
@@ -571,7 +575,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       return;
     }
     state = State.LINGERING;
-    graceSinceNanos = now();
+    lingeringSinceNanos = now();
     dropPendingCommands();
     updateReservations();
     SslHandler tls = channel.pipeline().get(SslHandler.class);
@@ -589,11 +593,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       return;
     }
     state = State.CLOSED;
-    client.loop.remove(this);
-    dropPendingCommands();
-    intake.stop();
-    writer.discard();
-    memory.close();
+    holdings.close();
     channel.close();
   }
 }

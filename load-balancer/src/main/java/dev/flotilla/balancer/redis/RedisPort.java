@@ -289,6 +289,7 @@ public final class RedisPort implements AutoCloseable {
     } else if (clients.admit(channel, kind)) {
       channels.add(channel);
       channel.config().setOption(EpollChannelOption.TCP_KEEPIDLE, KEEP_ALIVE_SECONDS);
+      channel.config().setOption(EpollChannelOption.TCP_KEEPINTVL, KEEP_ALIVE_SECONDS / 6);
       if (tls != null) {
         channel.pipeline().addLast(new TlsDetector(tls));
       }

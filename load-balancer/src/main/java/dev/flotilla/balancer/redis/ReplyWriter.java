@@ -1,5 +1,9 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.balancer.admission.ConnectionBuffers;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.SharedBuffers;
+import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
@@ -15,13 +19,13 @@ import java.nio.ByteBuffer;
  * buffer, so the unsent remainder is not duplicated in memory.
  */
 final class ReplyWriter implements ChannelFutureListener {
-  private static final int CHUNK_BYTES = 64 << 10;
 
   /** The chunks written before the event loop serves other connections. */
   private static final int CHUNKS_PER_ITERATION = 16;
 
   private final Channel channel;
   private final RedisClients clients;
+  private final ConnectionBuffers buffers;
   private final Runnable scheduleWrite;
   private final RespEncoder encoder = new RespEncoder();
 
@@ -39,7 +43,9 @@ final class ReplyWriter implements ChannelFutureListener {
    *     share
    * @param scheduleWrite schedules another call of {@link #write}
    */
-  ReplyWriter(Channel channel, RedisClients clients, Runnable scheduleWrite) {
+  ReplyWriter(
+      Channel channel, RedisClients clients, ConnectionBuffers buffers, Runnable scheduleWrite) {
+    this.buffers = buffers;
 
     this.channel = channel;
     this.clients = clients;
@@ -57,12 +63,38 @@ final class ReplyWriter implements ChannelFutureListener {
     if (isEmpty()) {
       extendDeadline(nowNanos);
     }
-    long maxBytes = clients.memoryLimits().maxReplyBytes();
+    long maxBytes = clients.maxReplyBytes();
     long bytes = encoder.add(version, reply);
     if (bytes > maxBytes) {
       replaceLast(version, tooLarge(maxBytes));
     }
     return bytes;
+  }
+
+  /** Queues messages that other connections get too. Their memory counts once, if there is room. */
+  void add(RespVersion version, Broadcast messages, long nowNanos) {
+    if (discarding) {
+      return;
+    }
+    if (isEmpty()) {
+      extendDeadline(nowNanos);
+    }
+    boolean isShared = messages.heapBytes >= SharedBuffers.MIN_BYTES;
+    encoder.add(
+        version, messages, isShared ? clients.broadcasts.tryRetain(messages, messages) : null);
+  }
+
+  /**
+   * Returns whether the client keeps too much of the account of events. The threshold is dynamic,
+   * so that subscribers who do not read always leave room for those who do.
+   */
+  boolean holdsTooManyEvents() {
+    long free = clients.host().admission().memory().freeBytes(Account.EVENTS);
+    return sharedBytes() > Math.max(CommandIntake.WINDOW_BYTES, 4 * free);
+  }
+
+  long sharedBytes() {
+    return encoder.sharedBytes();
   }
 
   /** Replaces the reply that has just been added. */
@@ -94,7 +126,8 @@ final class ReplyWriter implements ChannelFutureListener {
   void write() {
     writing = true;
     for (int i = 0; i < CHUNKS_PER_ITERATION && canWrite(); i++) {
-      int size = (int) Math.min(CHUNK_BYTES, encoder.heapBytes() + RespEncoder.MIN_FREE_BYTES);
+      int size =
+          (int) Math.min(buffers.writeBytes(), encoder.heapBytes() + RespEncoder.MIN_FREE_BYTES);
       ByteBuf chunk = channel.alloc().ioBuffer(size);
       ByteBuffer view = chunk.internalNioBuffer(0, size);
       encoder.fill(view);
@@ -103,6 +136,7 @@ final class ReplyWriter implements ChannelFutureListener {
       channel.writeAndFlush(chunk.writerIndex(sendingBytes)).addListener(this);
     }
     writing = false;
+    buffers.setBlockedBytes(sendingBytes);
     if (canWrite()) {
       scheduleWrite.run();
     }
@@ -121,6 +155,7 @@ final class ReplyWriter implements ChannelFutureListener {
       channel.close();
       scheduleWrite.run();
     } else if (!writing) {
+      buffers.setBlockedBytes(0);
       extendDeadline(clients.host().nanoTime());
       scheduleWrite.run();
     }

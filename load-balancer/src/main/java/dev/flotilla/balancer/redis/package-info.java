@@ -8,8 +8,7 @@
  * sent by {@code ReplyWriter}. The package {@code redis.engine} describes the threading model.
  *
  * <p>For backpressure, a connection stops reading when admission control has no capacity for its
- * commands and unsent replies. The size of a reply is not known in advance, so replies may exceed
- * their memory reservation. {@link dev.flotilla.balancer.redis.OverflowMemory} bounds that excess.
+ * commands and unsent replies. {@link dev.flotilla.redis.memory.ConnectionMemory} has the details.
  */
 @NullMarked
 package dev.flotilla.balancer.redis;

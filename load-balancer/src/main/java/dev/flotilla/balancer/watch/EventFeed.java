@@ -7,6 +7,7 @@ import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.range.KeyInterval;
@@ -98,13 +99,13 @@ public final class EventFeed {
   private KeyInterval readScope = EVERYTHING;
 
   /** The newest events, from which a watcher that is slightly behind catches up without a read. */
-  private final RecentEvents recent = new RecentEvents();
+  private final RecentEvents recent;
 
   private long term;
 
   /** Creates the feed of a group that stores etcd's keys. */
-  public EventFeed(MvccService service, int group, TaskLoop loop) {
-    this(service, group, loop, /* smallPolls= */ false);
+  public EventFeed(MvccService service, int group, TaskLoop loop, MemoryPool memory) {
+    this(service, group, loop, memory, /* smallPolls= */ false);
   }
 
   /**
@@ -112,11 +113,13 @@ public final class EventFeed {
    * and allows few concurrent queries with large responses. So as not to starve key scans, the feed
    * waits for events with a long poll whose response is small, and fetches them separately.
    */
-  static EventFeed ofShard(MvccService service, int group, TaskLoop loop) {
-    return new EventFeed(service, group, loop, /* smallPolls= */ true);
+  static EventFeed ofShard(MvccService service, int group, TaskLoop loop, MemoryPool memory) {
+    return new EventFeed(service, group, loop, memory, /* smallPolls= */ true);
   }
 
-  private EventFeed(MvccService service, int group, TaskLoop loop, boolean smallPolls) {
+  private EventFeed(
+      MvccService service, int group, TaskLoop loop, MemoryPool memory, boolean smallPolls) {
+    this.recent = new RecentEvents(memory, loop);
     this.history = new HistoryReader(service, group, CallOptions.DEFAULT);
     this.smallPolls = smallPolls;
     this.loop = loop;
@@ -136,6 +139,11 @@ public final class EventFeed {
   public boolean hasSeen(Watcher watcher, long revision) {
     return watcher.next > revision
         || (watcher.state == Watcher.State.LIVE && nextRevision() > revision);
+  }
+
+  /** Frees the cache, once the group is gone. */
+  void close() {
+    recent.close();
   }
 
   /** The highest term reported by any replica. */

@@ -11,6 +11,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
 import java.util.HashMap;
@@ -26,6 +27,8 @@ import java.util.concurrent.Executor;
  */
 public final class KeyFeeds implements AutoCloseable {
   private final MvccService service;
+  private final LiveLayout layouts;
+  private final MemoryPool memory;
   private final TaskLoop loop;
   private final KeyWatches watches;
   private final RouterEnvironment.Cancellable layoutSubscription;
@@ -40,14 +43,32 @@ public final class KeyFeeds implements AutoCloseable {
    * @param loop a serial executor
    */
   public KeyFeeds(
-      MvccService service, LiveLayout layouts, RouterEnvironment environment, Executor loop) {
+      MvccService service,
+      LiveLayout layouts,
+      RouterEnvironment environment,
+      Executor loop,
+      MemoryPool memory) {
+    this.layouts = layouts;
+    this.memory = memory;
     this.service = service;
     this.loop = new TaskLoop(loop, environment);
     this.watches =
         new KeyWatches(service, layouts, this::subscribe, this.loop, CallOptions.DEFAULT);
-    this.layoutSubscription =
-        layouts.onChange(
-            _ -> loop.execute(() -> feeds.keySet().retainAll(layouts.layout().kvGroups())));
+    this.layoutSubscription = layouts.onChange(_ -> loop.execute(this::dropRemovedGroups));
+  }
+
+  private void dropRemovedGroups() {
+    List<Integer> groups = layouts.layout().kvGroups();
+    feeds.forEach((group, feed) -> {
+      if (!groups.contains(group)) {
+        feed.close();
+      }
+    });
+    feeds.keySet().retainAll(groups);
+  }
+
+  public int groupCount() {
+    return layouts.layout().kvGroups().size();
   }
 
   /** Returns the service through which the feeds read the groups' histories. */
@@ -84,7 +105,8 @@ public final class KeyFeeds implements AutoCloseable {
    */
   private Feeds.Subscription subscribe(
       int group, KeyInterval keys, long from, MvccAnswer.Read state, Feeds.Subscriber subscriber) {
-    EventFeed feed = feeds.computeIfAbsent(group, _ -> EventFeed.ofShard(service, group, loop));
+    EventFeed feed =
+        feeds.computeIfAbsent(group, _ -> EventFeed.ofShard(service, group, loop, memory));
     SubscriberAdapter watcher = new SubscriberAdapter(keys, from, subscriber);
     feed.add(watcher, state);
     return new Feeds.Subscription() {

@@ -1,11 +1,15 @@
 package dev.flotilla.balancer.watch;
 
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.Caches;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -49,6 +53,11 @@ final class RecentEvents {
 
   private final Deque<Batch> batches = new ArrayDeque<>();
   private long bytes;
+  private final Caches.Share memory;
+
+  RecentEvents(MemoryPool pool, Executor loop) {
+    memory = pool.caches().open(Account.EVENT_CACHE, loop, this::trim);
+  }
 
   void add(long from, long next, List<Event> events, boolean hasPrevValues, KeyInterval scope) {
     if (!batches.isEmpty() && batches.getLast().next != from) {
@@ -64,9 +73,21 @@ final class RecentEvents {
     long size = events.stream().mapToLong(event -> EVENT_BYTES + event.getSerializedSize()).sum();
     batches.add(new Batch(from, next, events, hasPrevValues, scope, size));
     bytes += size;
-    while (bytes > MAX_BYTES || batches.size() > MAX_BATCHES) {
+    trim();
+  }
+
+  private void trim() {
+    long maxBytes = Math.min(MAX_BYTES, memory.limit());
+    while (bytes > maxBytes || batches.size() > MAX_BATCHES) {
       bytes -= batches.remove().bytes;
     }
+    memory.setBytes(bytes);
+  }
+
+  void close() {
+    batches.clear();
+    bytes = 0;
+    memory.close();
   }
 
   /**
@@ -105,7 +126,10 @@ final class RecentEvents {
     return events.stream()
         .filter(event -> event.getKv().getModRevision() >= watcher.next)
         .filter(event -> event.hasMovedIn() || watcher.interval.contains(event.getKv().getKey()))
-        .map(event -> watcher.wantsPrevValues ? event : event.toBuilder().clearPrevKv().build())
+        .map(event ->
+            watcher.wantsPrevValues || !event.hasPrevKv()
+                ? event
+                : event.toBuilder().clearPrevKv().build())
         .toList();
   }
 }

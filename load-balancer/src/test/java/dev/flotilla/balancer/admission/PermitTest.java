@@ -10,6 +10,7 @@ import dev.flotilla.balancer.api.Writes;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.memory.Account;
 import dev.flotilla.proto.operation.Conditions;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.List;
@@ -42,7 +43,9 @@ final class PermitTest {
   @Test
   void largeValuesLeaveRoomForWatches() {
     Permit reader = gate.tryAdmit(gate.connect("somebody"));
-    assertThat(reader.reserve((int) gate.memory.maxCallerBytes() / Permit.COPIES, 1))
+    assertThat(
+            reader.reserve(
+                (int) gate.memory().plan().callerLimit(Account.REQUESTS) / Permit.COPIES, 1))
         .isCompletedWithValue(true);
 
     Permit stream = gate.tryAdmit(gate.connect("somebody"), RequestKind.WAITING);
@@ -53,12 +56,13 @@ final class PermitTest {
   @Test
   void watchesAreLimitedAndLeaveRoomForLargeValues() {
     Permit stream = gate.tryAdmit(gate.connect("somebody"), RequestKind.WAITING);
-    assertThat(stream.watchMemory().tryAdd(gate.watchMemory.maxCallerBytes())).isTrue();
+    assertThat(stream.watchMemory().tryAdd(gate.memory().plan().callerLimit(Account.WATCHES)))
+        .isTrue();
     assertThat(stream.watchMemory().tryAdd(1)).isFalse();
     assertThat(reserve(gate.tryAdmit(gate.connect("somebody")))).isCompletedWithValue(true);
 
     stream.close();
-    stream.watchMemory().release(MEGABYTE); // a watch and its stream end on different threads
+    stream.watchMemory().adjust(-MEGABYTE); // a watch and its stream end on different threads
     assertThat(gate.memoryBytes()).isEqualTo(Permit.COPIES * MEGABYTE);
   }
 

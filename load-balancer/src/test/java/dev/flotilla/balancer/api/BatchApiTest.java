@@ -7,6 +7,7 @@ import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.level.Levels;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -166,7 +167,8 @@ final class BatchApiTest {
   @Test
   void writesReachTheRouterTogetherAsFarAsTheCallersShareAllows() {
     AdmissionLimits limits =
-        new AdmissionLimits(4_096, 1 << 20, 800, 64 << 20, Duration.ofSeconds(5));
+        new AdmissionLimits(
+            4_096, 1 << 20, 800, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
     try (TestApi api = new TestApi(KV, limits)) {
       api.call("POST", "/v1/kv:batch", operations(250), "Content-Type", "application/json");
     }
@@ -250,7 +252,8 @@ final class BatchApiTest {
   @Test
   void aBatchGoesOnOneByOneWhileItsCallerHasTooManyOperationsInFlight() {
     AdmissionLimits limits =
-        new AdmissionLimits(4_096, 1 << 20, 4, 64 << 20, Duration.ofSeconds(5));
+        new AdmissionLimits(
+            4_096, 1 << 20, 4, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
     try (TestApi narrow = new TestApi(KV, limits)) {
       String results =
           narrow

@@ -6,6 +6,7 @@ import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.memory.MemoryPlan;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.Socket;
@@ -251,7 +252,8 @@ final class FormApiTest {
   @Test
   void moreRequestsThanAllowedAreRefusedAtOnce() throws Exception {
     FakeKv slow = new FakeKv(1);
-    AdmissionLimits one = new AdmissionLimits(4_096, 1 << 20, 1, 16 << 20, Duration.ofSeconds(5));
+    AdmissionLimits one =
+        new AdmissionLimits(4_096, 1 << 20, 1, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5));
     try (TestApi narrow = new TestApi(slow, one)) {
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<HttpResponse<String>> first =

@@ -10,6 +10,7 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.kv.record.RecordFormat;
+import dev.flotilla.memory.MemoryPlan;
 import java.net.http.HttpResponse;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
@@ -445,7 +446,8 @@ final class KvApiTest {
   @Test
   void theLongestKeysAreListedInPages() {
     AdmissionLimits limits =
-        new AdmissionLimits(64 << 10, 1 << 20, 8, 64 << 20, Duration.ofSeconds(5));
+        new AdmissionLimits(
+            64 << 10, 1 << 20, 8, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
     String prefix = "%00".repeat((64 << 10) - 1);
     try (TestApi api = new TestApi(KV, limits)) {
       api.call("PUT", "/v1/kv/" + prefix + "a", "");

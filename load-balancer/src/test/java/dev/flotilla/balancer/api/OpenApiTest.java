@@ -9,6 +9,7 @@ import dev.flotilla.balancer.http.WebResponse;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.operation.ValueLimits;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -239,7 +240,8 @@ final class OpenApiTest {
   /** Calls a server that allows one operation and has it in flight. */
   private void overloaded(String path) {
     FakeKv slow = new FakeKv(1);
-    AdmissionLimits one = new AdmissionLimits(64, 64, 1, 16 << 20, Duration.ofSeconds(5));
+    AdmissionLimits one =
+        new AdmissionLimits(64, 64, 1, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5));
     try (TestApi api = new TestApi(slow, one)) {
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<?> first =

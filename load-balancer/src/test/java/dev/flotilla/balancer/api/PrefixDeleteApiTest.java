@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Op;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.CommandOperation;
@@ -108,7 +109,8 @@ final class PrefixDeleteApiTest {
   void aDeleteThatGetsNoMemoryIsRecorded() {
     int memoryBytes = 64 << 20;
     AdmissionLimits limits =
-        new AdmissionLimits(4_096, 1 << 20, 8_192, memoryBytes, Duration.ofMillis(1));
+        new AdmissionLimits(
+            4_096, 1 << 20, 8_192, MemoryPlan.forHeap(4 * memoryBytes), Duration.ofMillis(1));
     try (TestApi api = new TestApi(KV, limits);
         Permit other = api.gate.newUncountedPermit(api.gate.connect("other"))) {
       other.adjustReservation(0, memoryBytes);

@@ -14,6 +14,8 @@ import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.balancer.web.BalancerWeb;
 import dev.flotilla.balancer.web.WebServices;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.Network;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -39,7 +41,8 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** The real HTTP API on a free port, backed by a fake database. */
 final class TestApi implements AutoCloseable {
   static final AdmissionLimits LIMITS =
-      new AdmissionLimits(4_096, 1 << 20, 8_192, 64 << 20, Duration.ofSeconds(5));
+      new AdmissionLimits(
+          4_096, 1 << 20, 8_192, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
 
   private static final Duration DRAIN = Duration.ofSeconds(2);
   private static final Network NETWORK = new Network(1);
@@ -121,7 +124,8 @@ final class TestApi implements AutoCloseable {
         (request, options) -> new CompletableFuture<>(),
         new FixedLayout(kv.layout()),
         new RouterEnvironment(System::nanoTime, (delay, task) -> () -> {}, new Random(1)),
-        NETWORK.nextLoop());
+        NETWORK.nextLoop(),
+        new MemoryPool(MemoryPlan.SMALLEST));
   }
 
   HttpResponse<String> form(String key, String request) {

@@ -8,6 +8,7 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.TestGates;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.etcd.v3.LockGrpc;
 import dev.flotilla.proto.etcd.v3.LockRequest;
@@ -31,7 +32,7 @@ final class AdmissionInterceptorTest {
   private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new AdmissionLimits(64, 64, 4, 1, Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, 4, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
 
   private final AdmissionInterceptor admission = new AdmissionInterceptor(gate);

@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.etcd.v3.AuthGrpc;
 import dev.flotilla.proto.etcd.v3.AuthRoleGetRequest;
@@ -70,7 +71,8 @@ final class EtcdAccessTest {
 
   /** A caller's share of memory is 32 MiB. */
   private static final AdmissionLimits LIMITS =
-      new AdmissionLimits(4_096, 1 << 20, 8_192, 128 << 20, Duration.ofSeconds(5));
+      new AdmissionLimits(
+          4_096, 1 << 20, 8_192, MemoryPlan.forHeap(512 << 20), Duration.ofSeconds(5));
 
   private static final TestEtcd ETCD =
       new TestEtcd(

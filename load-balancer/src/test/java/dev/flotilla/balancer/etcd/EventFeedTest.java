@@ -9,6 +9,8 @@ import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compact;
 import dev.flotilla.proto.mvcc.v1.DeleteRangeRequest;
@@ -33,7 +35,9 @@ final class EventFeedTest {
   private final ManualEnvironment world = new ManualEnvironment();
   private final EtcdStore store =
       new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
-  private final EventFeed feed = new EventFeed(keyspace, LocalKeyspace.GROUP, world.loop(1));
+  private final EventFeed feed =
+      new EventFeed(
+          keyspace, LocalKeyspace.GROUP, world.loop(1), new MemoryPool(MemoryPlan.SMALLEST));
   private final List<Event> history = new ArrayList<>();
 
   @AfterEach

@@ -8,6 +8,8 @@ import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.etcd.LocalKeyspace.Trouble;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.Query;
@@ -39,7 +41,8 @@ final class LockWaiterTest {
   private LockQueues balancer(long seed) {
     EtcdStore store =
         new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
-    return new LockQueues(new OpenCalls(store, world.loop(seed)));
+    return new LockQueues(
+        new OpenCalls(store, world.loop(seed), new MemoryPool(MemoryPlan.SMALLEST)));
   }
 
   /** A client with one lease and at most one call in progress. */

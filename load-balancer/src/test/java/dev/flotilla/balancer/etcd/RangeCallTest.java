@@ -10,6 +10,7 @@ import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
@@ -41,7 +42,7 @@ final class RangeCallTest {
   private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new AdmissionLimits(64, 64, 8, 1, Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, 8, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
 
   private final Permit permit = gate.tryAdmit(gate.connect("somebody"));
@@ -161,7 +162,8 @@ final class RangeCallTest {
     AdmissionControl ofABalancer =
         TestGates.open(
             new NoGroups(),
-            new AdmissionLimits(64, 64, 8, 90 * MEGABYTE, Duration.ofSeconds(5)),
+            new AdmissionLimits(
+                64, 64, 8, MemoryPlan.forHeap(360 * MEGABYTE), Duration.ofSeconds(5)),
             new SimpleMeterRegistry());
     EtcdCall call =
         new EtcdCall(ofABalancer.tryAdmit(ofABalancer.connect("somebody")), null, false);

@@ -10,6 +10,8 @@ import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.etcd.v3.KVGrpc;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
@@ -75,7 +77,8 @@ final class TestEtcd implements AutoCloseable {
             gate.access(),
             new RouterEnvironment(System::nanoTime, timer, new SecureRandom()),
             loop,
-            network);
+            network,
+            new MemoryPool(MemoryPlan.SMALLEST));
     NettyServerBuilder builder =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .intercept(new AdmissionInterceptor(gate));

@@ -10,6 +10,8 @@ import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.etcd.v3.LeaderResponse;
 import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
@@ -38,7 +40,8 @@ final class WatchStreamTest {
   private final ManualEnvironment world = new ManualEnvironment();
   private final EtcdStore store =
       new EtcdStore(keyspace, LocalKeyspace.GROUP, EtcdIdentity.of("test", 1, "http://here"));
-  private final OpenCalls calls = new OpenCalls(store, world.loop(1));
+  private final OpenCalls calls =
+      new OpenCalls(store, world.loop(1), new MemoryPool(MemoryPlan.SMALLEST));
   private final TestAccess access =
       new TestAccess(TestAccess.table().toBuilder().setEnabled(false).build());
   private final Network network = new Network(1, 32, 8 * MEGABYTE);

@@ -15,6 +15,7 @@ import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.exchange.v1.Answer;
 import dev.flotilla.proto.exchange.v1.KeyspaceCommand;
 import dev.flotilla.proto.exchange.v1.KeyspaceQuery;
@@ -56,7 +57,8 @@ final class ExchangeKeyspacesTest {
   private final AdmissionControl gate =
       TestGates.open(
           layouts,
-          new AdmissionLimits(4_096, MEGABYTE, 800, 1, Duration.ofHours(1)),
+          new AdmissionLimits(
+              4_096, MEGABYTE, 800, MemoryPlan.forHeap(64 << 20), Duration.ofHours(1)),
           new SimpleMeterRegistry());
   private final List<Long> timeouts = new ArrayList<>();
   private final ExchangeKeyspaces keyspaces =

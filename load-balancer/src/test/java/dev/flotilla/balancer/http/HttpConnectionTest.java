@@ -8,6 +8,7 @@ import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.memory.MemoryPlan;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
 import java.nio.ByteBuffer;
@@ -27,7 +28,7 @@ final class HttpConnectionTest {
   private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new AdmissionLimits(64, 64, 8, 1 << 20, Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, 8, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
   private final Routes routes =
       new Routes(

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.TestGates;
+import dev.flotilla.memory.MemoryPlan;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.DefaultChannelId;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -20,7 +21,7 @@ final class HttpConnectionsTest {
           new Routes(List.of()),
           TestGates.open(
               new NoGroups(),
-              new AdmissionLimits(64, 64, 8, 1 << 20, Duration.ofSeconds(5)),
+              new AdmissionLimits(64, 64, 8, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
               new SimpleMeterRegistry()),
           new SimpleMeterRegistry());
 

@@ -4,6 +4,7 @@ import static dev.flotilla.balancer.redis.TestRedisPort.await;
 import static dev.flotilla.testing.RespSocket.command;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.memory.Account;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -28,18 +29,18 @@ final class LargeInputTest {
   private final ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor();
 
   LargeInputTest() {
-    port.memoryBytes = 96 << 20;
+    port.heapBytes = 384 << 20;
   }
 
   @AfterEach
   void allIsGivenBack() throws Exception {
-    OverflowMemory spare = port.port().clients().memoryLimits();
+    RedisClients clients = port.port().clients();
     port.close();
     threads.close();
     assertThat(port.dropped("memory")).isZero();
     assertThat(port.gate().memoryBytes()).isZero();
-    assertThat(spare.largeInput.isAvailable()).isTrue();
-    assertThat(spare.smallInputs.lentBytes()).isZero();
+    assertThat(port.gate().memory().largeTurns().isUnused()).isTrue();
+    assertThat(clients.memoryQueues.smallInputs().isUnused()).isTrue();
   }
 
   /** Writes all commands before it reads a reply, as libraries do. */
@@ -68,7 +69,7 @@ final class LargeInputTest {
       RespSocket client = port.connect();
       later.add(threads.submit(() -> queue(client, 40, MEBIBYTE).call("DISCARD")));
     }
-    await(() -> port.gate().memoryBytes() > 20 << 20);
+    await(() -> port.gate().memory().usedBytes(Account.REQUESTS) > 20 << 20);
     RespSocket small = port.connect();
     for (int second = 0; second < 8; second++) {
       assertThat(first.call("PING")).isEqualTo("+QUEUED");

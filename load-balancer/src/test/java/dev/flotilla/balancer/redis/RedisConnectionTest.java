@@ -224,7 +224,7 @@ final class RedisConnectionTest {
       assertThat(pipelined.substring(0, Math.min(80, pipelined.length())))
           .isEqualTo("-TRYAGAIN the balancer has no memory for the reply");
       RespSocket alone = narrow().write("get large\r\n");
-      await(() -> !port.port().clients().memoryLimits().readRetry.isAvailable());
+      await(() -> !port.port().clients().memoryQueues.readRetries().isUnused());
       for (RespSocket client : List.of(unread.getLast(), alone, unread.getFirst())) {
         assertThat(client.read().length()).isGreaterThan(12 << 20);
       }
@@ -265,14 +265,14 @@ final class RedisConnectionTest {
     int cut = whole.length() / 2;
     List<RespSocket> clients = new ArrayList<>();
     try (Permit others = fillTheGate()) {
-      others.bodyMemory().release(4 << 20);
+      others.bodyMemory().adjust(-(4 << 20));
       List<Future<RespSocket>> halves = new ArrayList<>();
       for (int i = 0; i < 12; i++) {
         RespSocket client = port.connect();
         halves.add(threads.submit(() -> client.write(whole.substring(0, cut))));
         clients.add(client);
       }
-      await(() -> !port.port().clients().memoryLimits().largeInput.isAvailable());
+      await(() -> !port.gate().memory().largeTurns().isUnused());
       List<Future<String>> replies = new ArrayList<>();
       for (Future<RespSocket> half : halves) {
         replies.add(threads.submit(() -> half.get().write(whole.substring(cut)).read()));

@@ -31,6 +31,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.balancers.BalancerMembership;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
@@ -88,8 +89,8 @@ final class TestRedisPort implements AutoCloseable {
   /** If not null, the ports use TLS. */
   Credentials credentials;
 
-  /** Defaults to the minimum: 32 MiB for admission control, and as much overflow memory. */
-  long memoryBytes = 1;
+  /** The default gives 32 MiB to requests, and as much to overdrafts. */
+  long heapBytes = 64 << 20;
 
   Set<String> proxies = Set.of();
 
@@ -194,7 +195,7 @@ final class TestRedisPort implements AutoCloseable {
               valueBytes,
               followsValueLimit,
               maxOperations,
-              memoryBytes,
+              MemoryPlan.forHeap(heapBytes),
               Duration.ofSeconds(5));
       Cluster cluster = new Cluster();
       gate = new AdmissionControl(cluster, limits, access, trail, registry);
@@ -205,7 +206,8 @@ final class TestRedisPort implements AutoCloseable {
               (_, _) -> new CompletableFuture<>(),
               new FixedLayout(new Layout("test", cluster.layout().slots(), List.of())),
               environment,
-              network.nextLoop());
+              network.nextLoop(),
+              gate.memory());
       HttpOptions listen =
           new HttpOptions("127.0.0.1", 0, Set.of(), proxies, Duration.ofSeconds(30), credentials);
       lone = new LoneLoad(cluster);

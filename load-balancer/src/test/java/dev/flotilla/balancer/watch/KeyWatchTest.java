@@ -16,6 +16,8 @@ import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Put;
@@ -61,7 +63,8 @@ final class KeyWatchTest {
                           new GroupView(id, "g" + id, GroupKind.KV, null, 0, 8_192, List.of()))
                       .toList())),
           world.environment(1),
-          world::execute);
+          world::execute,
+          new MemoryPool(MemoryPlan.SMALLEST));
 
   private static LocalKeyspace group(int half) {
     int middle = Slots.COUNT / 2;

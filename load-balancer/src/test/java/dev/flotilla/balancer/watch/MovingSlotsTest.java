@@ -16,6 +16,8 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.client.routing.scan.RangeDelete.Progress;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
 import io.github.resilience4j.circuitbreaker.CircuitBreaker;
@@ -56,7 +58,13 @@ final class MovingSlotsTest {
   private void open(long seed) {
     cluster = new MovingCluster(seed);
     TaskLoop loop = new TaskLoop(cluster.world::execute, cluster.environment);
-    shared = new KeyFeeds(cluster.router, cluster.router, cluster.environment, loop.executor());
+    shared =
+        new KeyFeeds(
+            cluster.router,
+            cluster.router,
+            cluster.environment,
+            loop.executor(),
+            new MemoryPool(MemoryPlan.SMALLEST));
     DirectFeeds feeds = new DirectFeeds(cluster.router, loop, CallOptions.DEFAULT);
     direct = new KeyWatches(cluster.router, cluster.router, feeds, loop, CallOptions.DEFAULT);
     lists =

@@ -9,7 +9,6 @@ import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.FieldReclaimer;
 import dev.flotilla.redis.lane.LaneContext;
 import dev.flotilla.redis.lane.LaneScheduler;
-import dev.flotilla.redis.lane.ReadSetMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
@@ -94,19 +93,15 @@ public final class RedisEngine {
     this.table = table;
     this.environment = environment;
     this.maxValueBytes = maxValueBytes;
-    this.inputLimits = InputLimits.forJobMemory(largeJobs.memoryBytes());
+    this.inputLimits = InputLimits.forJobMemory(environment.memory().plan().commandBytes());
     this.events = events;
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
     listing = new DatabaseListing(router, environment.router(), environment.loop());
     blockedClients = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
     broker =
         new Broker(
-            router,
-            environment.watches(),
-            tasks,
-            RedisKeys.ALL_DATABASES,
-            largeJobs.memoryBytes() / 3);
-    trackedKeys = new TrackedKeys(environment.watches(), tasks);
+            router, environment.watches(), tasks, RedisKeys.ALL_DATABASES, environment.memory());
+    trackedKeys = new TrackedKeys(environment.watches(), tasks, environment.memory());
     laneContext =
         new LaneContext(
             router,
@@ -151,9 +146,6 @@ public final class RedisEngine {
         table,
         maxValueBytes,
         inputLimits,
-        // The memory budget for large jobs, and for the large commands and replies that connections
-        // buffer.
-        laneContext.largeJobBudget,
         events,
         environment,
         link,
@@ -186,11 +178,6 @@ public final class RedisEngine {
 
   public NotificationSetting notifications() {
     return broker.notifications();
-  }
-
-  /** Returns the memory budget for the data that running batches have fetched from the nodes. */
-  ReadSetMemory readSetMemory() {
-    return lanes.readSetMemory();
   }
 
   /** Returns whether no command is in a lane or holds memory. */

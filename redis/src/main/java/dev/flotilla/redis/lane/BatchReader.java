@@ -96,7 +96,7 @@ final class BatchReader {
    */
   private final LaneContext context;
 
-  private final LaneBatch batch;
+  final LaneBatch batch;
   private final Executor stepExecutor;
   private final boolean speculates;
   private long deadlineNanos;
@@ -183,7 +183,7 @@ final class BatchReader {
     DatabaseListing.Query query = reads.nextListing();
     if (reads.bytes() > ReadSet.MAX_BYTES) {
       next.accept(TOO_MANY_BYTES);
-    } else if (!batch.setMemoryUsage(reads.bytes())) {
+    } else if (!batch.readMemory.tryCover(reads.bytes())) {
       next.accept(Progress.NO_MEMORY);
     } else if (!reads.hasPendingKeys() && query == null) {
       next.accept(Progress.COMPLETE);
@@ -199,7 +199,8 @@ final class BatchReader {
   /** Fetches a listing of keys, as SCAN and KEYS need. */
   private void list(DatabaseListing.Query query, Consumer<Outcome> next) {
     LoopFutures.thenAccept(
-        context.listing.list(query, listBytes -> batch.setMemoryUsage(reads.bytes() + listBytes)),
+        context.listing.list(
+            query, listBytes -> batch.readMemory.tryCover(reads.bytes() + listBytes)),
         stepExecutor,
         result -> {
           Failed failure = result.transientFailure();

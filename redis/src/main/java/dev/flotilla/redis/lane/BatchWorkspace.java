@@ -3,7 +3,8 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.size.KeyBytes;
-import dev.flotilla.redis.large.LargeJobMemory;
+import dev.flotilla.redis.memory.LargeJobMemory;
+import dev.flotilla.redis.memory.OrdinaryJobMemory;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.JobLimits;
@@ -50,6 +51,8 @@ final class BatchWorkspace {
   // The following two fields are null unless the job is large.
   final @Nullable LockingReader lockingReader;
   final @Nullable LargeJobMemory largeJobMemory;
+
+  final JobLimits limits;
 
   /** Decides whether the run's writes are allowed on a nearly full disk. */
   final FullDiskPolicy diskPolicy = new FullDiskPolicy();
@@ -130,6 +133,8 @@ final class BatchWorkspace {
     }
     this.lockingReader = null;
     this.largeJobMemory = null;
+    this.limits =
+        reader == null ? JobLimits.ORDINARY : new OrdinaryJobMemory(reader.batch.runMemory);
     this.writes = new WriteBuffer(null);
     this.waitsForPages = tier == ExecutionTier.BLOCKING_WORKER;
     this.waitsForKeys = waitsForPages;
@@ -151,8 +156,10 @@ final class BatchWorkspace {
     this.tier = job.tier;
     this.largeJobMemory =
         new LargeJobMemory(
-            job.largeJobMemoryLimit,
+            lockingReader.maxBytes,
+            lockingReader.memory,
             () -> lockingReader.heapBytes() + writtenBytesBeyond(argumentBytes));
+    this.limits = largeJobMemory;
     this.writes = new WriteBuffer(largeJobMemory);
     this.waitsForPages = waitsForPages;
     this.waitsForKeys = waitsForKeys;
@@ -198,6 +205,9 @@ final class BatchWorkspace {
   }
 
   void endJob(Job ended) {
+    if (limits instanceof OrdinaryJobMemory memory) {
+      memory.endJob();
+    }
     if (isPlainRead) {
       sawUncommitted |= writes.hasWritten(); // Even a read writes if it finds expired hash fields.
       ended.result.independentOfCommit = linearizeRead(ended.source);
@@ -253,7 +263,7 @@ final class BatchWorkspace {
     missedPage = false;
     missedKey = false;
     if (lockingReader != null && waitsForPages) {
-      reads.dropPagesAbove(context.largeJobOptions.memoryBytes() / 4);
+      reads.dropPagesAbove(lockingReader.maxBytes / 4);
     }
     return waitsForKeys ? !isDiscarded() : waitsForPages;
   }

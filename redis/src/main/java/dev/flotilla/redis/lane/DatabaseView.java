@@ -307,7 +307,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public JobLimits limits() {
-    return workspace.largeJobMemory == null ? JobLimits.ORDINARY : workspace.largeJobMemory;
+    return workspace.limits;
   }
 
   @Override

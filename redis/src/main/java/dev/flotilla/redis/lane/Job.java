@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
+import dev.flotilla.redis.memory.JobReservation;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineEvents;
@@ -80,8 +81,8 @@ public final class Job {
   /** Where the job runs: on an event loop, or on the worker threads for short or for long jobs. */
   ExecutionTier tier;
 
-  /** The memory limit that applies if this job runs as a large job. */
-  long largeJobMemoryLimit;
+  /** The memory of this job while it runs as a large job, and otherwise null. */
+  @Nullable JobReservation largeMemory;
 
   /** The result of the latest run. */
   JobResult result;

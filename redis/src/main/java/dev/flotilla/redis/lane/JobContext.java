@@ -117,11 +117,10 @@ final class JobContext extends DatabaseView implements CommandContext {
       // is a placeholder for its reply.
       replies.add(command.local() ? Reply.NULL : run(command));
       boolean fits = replySize.add(replies.getLast());
-      if (workspace.largeJobMemory != null) {
-        workspace.largeJobMemory.setReplyBytes(replySize.bytes());
-      } else if (!fits) {
+      if (!fits && !limits().isLarge()) {
         throw limits().exceeded(MultiReplies.TOO_LARGE);
       }
+      limits().setReplyBytes(replySize.bytes());
     }
     return Reply.array(replies);
   }

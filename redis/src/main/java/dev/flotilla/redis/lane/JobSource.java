@@ -40,8 +40,8 @@ public final class JobSource {
   boolean reclaimsExpiredFields;
 
   /**
-   * The bytes that the connection's received commands have reserved in a balancer-wide memory
-   * budget for oversized commands.
+   * The bytes that the connection's received commands have reserved in the account of large
+   * commands.
    */
   public volatile long largeInputBytes;
 

@@ -2,6 +2,8 @@ package dev.flotilla.redis.lane;
 
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
+import dev.flotilla.memory.Account;
+import dev.flotilla.redis.memory.JobReservation;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -70,10 +72,16 @@ final class LaneBatch implements RetryPolicy {
   /** The value of {@link #awaitedGroup} when {@link #blocked} was computed. */
   private int blockedForGroup;
 
-  private long memoryBytes;
+  /** The memory of what the batch has read. */
+  final JobReservation readMemory;
+
+  /** The memory of what the batch's latest run has computed. */
+  final JobReservation runMemory;
 
   LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
     this.context = context;
+    this.readMemory = new JobReservation(context.environment.memory(), Account.COMMANDS, 0);
+    this.runMemory = new JobReservation(context.environment.memory(), Account.COMMANDS, 0);
     this.lanes = lanes;
     this.lane = lane;
     this.jobs = jobs;
@@ -113,14 +121,9 @@ final class LaneBatch implements RetryPolicy {
     return lane().reservesKeys(context.nanoTime());
   }
 
-  /**
-   * Sets the amount of memory that the batch's reads occupy. Returns false if that exceeds the
-   * balancer's limit.
-   */
-  boolean setMemoryUsage(long bytes) {
-    boolean fits = context.readSetMemory.resize(memoryBytes, bytes);
-    memoryBytes = bytes;
-    return fits;
+  void releaseMemory() {
+    readMemory.close();
+    runMemory.close();
   }
 
   /** Keeps the first {@code count} jobs, and returns the others to the lane for the next batch. */
@@ -174,7 +177,7 @@ final class LaneBatch implements RetryPolicy {
     ended = true;
     markDelayedIfFailing();
     setJobs(List.of());
-    setMemoryUsage(0);
+    releaseMemory();
     reservations.release();
     // A reply may still be queued behind earlier replies.
     deadline.timer.enter(LatencyPhase.QUEUED, now);
@@ -220,7 +223,7 @@ final class LaneBatch implements RetryPolicy {
    * its job is too large for an optimistic transaction, and will run with locks instead.
    */
   void leaveLane() {
-    setMemoryUsage(0);
+    releaseMemory();
     reservations.release();
     deadline.timer.enter(LatencyPhase.QUEUED, context.nanoTime());
     awaitedGroup = UNKNOWN_GROUP;

@@ -17,7 +17,6 @@ import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.IoLoop;
-import dev.flotilla.redis.runtime.LargeCommandMemory;
 import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
@@ -37,11 +36,6 @@ import java.util.random.RandomGenerator;
  * cluster-wide version that enables new formats.
  */
 public final class LaneContext {
-  /**
-   * The guaranteed size of the B+tree page cache. The cache also borrows the memory budget of large
-   * jobs while that is unused.
-   */
-  private static final long PAGE_CACHE_BYTES = 32 << 20;
 
   /** Sends requests to the groups' leaders, and caches the cluster's metadata (layout). */
   final KvService router;
@@ -49,7 +43,6 @@ public final class LaneContext {
   final CommandTable table;
   final IntSupplier maxValueBytes;
   final LargeJobOptions largeJobOptions;
-  public final LargeCommandMemory largeJobBudget;
 
   /** The clocks, the event loop and the worker threads. */
   final EngineEnvironment environment;
@@ -94,9 +87,6 @@ public final class LaneContext {
   /** The keys that have commands in flight. */
   final KeysInUse keysInUse = new KeysInUse();
 
-  /** The memory budget for the read sets of all batches. */
-  final ReadSetMemory readSetMemory = new ReadSetMemory();
-
   /** The storage quotas that have recently rejected a commit. */
   final FullQuotas fullQuotas = new FullQuotas(this::nanoTime);
 
@@ -116,9 +106,7 @@ public final class LaneContext {
     this.router = router;
     this.table = table;
     this.largeJobOptions = largeJobOptions;
-    this.largeJobBudget = new LargeCommandMemory(largeJobOptions.memoryBytes());
-    this.pageCache = new PageCache(() -> PAGE_CACHE_BYTES + largeJobBudget.lendableBytes());
-    largeJobBudget.setReclaimAction(pageCache::trim);
+    this.pageCache = new PageCache(environment.memory(), environment.loop());
     this.maxValueBytes = maxValueBytes;
     this.environment = environment;
     this.events = events;

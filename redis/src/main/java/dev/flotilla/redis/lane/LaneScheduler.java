@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.memory.Account;
 import dev.flotilla.redis.runtime.LoopFutures;
 import java.util.ArrayList;
 import java.util.List;
@@ -125,13 +126,8 @@ public final class LaneScheduler {
     }
   }
 
-  /** Returns the memory budget for the data that running batches have fetched from the nodes. */
-  public ReadSetMemory readSetMemory() {
-    return context.readSetMemory;
-  }
-
   /** Returns whether no job is in a lane or holds memory. */
   public boolean isIdle() {
-    return lanes.isEmpty() && context.readSetMemory.isUnused();
+    return lanes.isEmpty() && context.environment.memory().usedBytes(Account.COMMANDS) == 0;
   }
 }

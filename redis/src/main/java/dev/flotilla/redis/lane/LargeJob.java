@@ -6,7 +6,6 @@ import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.lane.FullQuotas.QuotaState;
 import dev.flotilla.redis.large.AttemptFailure;
 import dev.flotilla.redis.large.LargeAttempt;
-import dev.flotilla.redis.large.LargeJobMemory;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
@@ -226,8 +225,8 @@ final class LargeJob {
       if (!run.workspace.isDiscarded()) {
         LargeCommit writes = new LargeCommit(attempt, run);
         commit = markOverfilledQuotas(writes) ? null : writes;
-      } else if (reader.heapBytes() > job.largeJobMemoryLimit) {
-        throw LargeJobMemory.limitExceeded(job.largeJobMemoryLimit);
+      } else {
+        reader.require(reader.heapBytes());
       }
     }
 

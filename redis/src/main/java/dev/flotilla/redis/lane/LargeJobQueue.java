@@ -1,5 +1,9 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.TurnQueue;
+import dev.flotilla.redis.memory.JobReservation;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
@@ -7,22 +11,29 @@ import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
 import java.util.Deque;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs a balancer's large jobs (Redis commands, MULTIs or scripts that are too big for an
  * optimistic transaction, and lock their keys instead) one at a time, because each may use half of
- * the heap. Large commands and replies that connections have buffered count against the same
- * budget. If other connections occupy much of it, a job waits briefly and then runs with what is
- * left. If that proves too little, the job waits for the full budget.
+ * the heap. A job reserves its memory as it grows. If the pool refuses, the job is undone, and
+ * waits for its {@linkplain MemoryPool#largeTurns turn} to reserve all that it may use.
  */
 final class LargeJobQueue {
-  private static final long BRIEF_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
-  private record QueuedJob(LaneBatch batch, Job job, boolean needsAllMemory, long sinceNanos) {}
+  /**
+   * A waiting job.
+   *
+   * @param turn its place among the large requests, or null before its first run
+   */
+  private record QueuedJob(
+      LaneBatch batch, Job job, TurnQueue.@Nullable Turn turn, long sinceNanos) {}
 
   /** The services and settings that all Redis commands of this balancer share. */
   private final LaneContext context;
@@ -33,10 +44,12 @@ final class LargeJobQueue {
    */
   private final Deque<QueuedJob> queue = new ArrayDeque<>();
 
+  private final MemoryPool pool;
   private boolean isActive;
 
   LargeJobQueue(LaneContext context) {
     this.context = context;
+    this.pool = context.environment.memory();
   }
 
   /**
@@ -46,67 +59,74 @@ final class LargeJobQueue {
    */
   void add(LaneBatch batch) {
     batch.leaveLane();
-    queue.addLast(
-        new QueuedJob(
-            batch, batch.jobs().getFirst(), /* needsAllMemory= */ false, context.nanoTime()));
+    queue.addLast(new QueuedJob(batch, batch.jobs().getFirst(), null, context.nanoTime()));
     if (isActive) {
       // Count the wait as a failed attempt, so that dropCancelled() drops the job if the wait is
       // long and the client disconnects. That client has probably timed out and resent the command,
       // which would run twice.
       batch.deadline.recordFailure();
     } else {
-      runNext(context.nanoTime());
+      runNext();
     }
   }
 
-  private void runNext(long idleSinceNanos) {
+  private void runNext() {
     isActive = !queue.isEmpty();
-    long idleNanos = context.nanoTime() - idleSinceNanos;
     for (QueuedJob next : queue) {
-      // The job's source is its own connection, whose buffered commands do not reduce its share.
-      next.job.largeJobMemoryLimit =
-          context.largeJobBudget.availableToJob(next.job.source.largeInputBytes);
-      if (hasAllMemory(next.job)
-          || (next.needsAllMemory
-              ? context.nanoTime() - next.sinceNanos >= MAX_WAIT_NANOS
-              : idleNanos >= BRIEF_WAIT_NANOS)) {
+      long inputBytes = next.job.source.largeInputBytes;
+      JobReservation memory =
+          new JobReservation(pool, Account.LARGE, Math.min(inputBytes, next.job.heapBytes()));
+      if (next.turn == null || tryReserveAll(next, next.turn, memory)) {
         queue.remove(next);
+        next.job.largeMemory = memory;
         run(next);
         return;
       }
     }
     if (isActive) {
-      context.schedule(POLL_NANOS, () -> runNext(idleSinceNanos));
+      context.schedule(POLL_NANOS, this::runNext);
     }
   }
 
-  private boolean hasAllMemory(Job job) {
-    return job.largeJobMemoryLimit == context.largeJobOptions.memoryBytes();
+  /** Reserves the limit of a job, or what there is after the longest wait. */
+  private boolean tryReserveAll(QueuedJob waiting, TurnQueue.Turn turn, JobReservation memory) {
+    // A connection with large input has the turn already, and keeps it until the reply.
+    boolean hasTurn = waiting.job.source.largeInputBytes > 0 || turn.request();
+    turn.recordProgress();
+    long maxBytes = pool.plan().commandBytes();
+    long bytes = Math.min(maxBytes, memory.coverableBytes());
+    if ((!hasTurn || bytes < maxBytes)
+        && context.nanoTime() - waiting.sinceNanos < MAX_WAIT_NANOS) {
+      return false;
+    }
+    var _ = memory.tryCover(bytes);
+    turn.close();
+    return true;
   }
 
   private void run(QueuedJob next) {
     LaneBatch batch = next.batch;
-    context.largeJobBudget.setJobRunning(true);
+
     CompletableFuture<?> done =
         batch.dropCancelled() ? CompletableFuture.allOf() : new LargeJob(context, batch).run();
     var _ = LoopFutures.toLoop(done, context.environment.loop()).whenComplete((_, _) -> end(next));
   }
 
   private void end(QueuedJob finished) {
-    context.largeJobBudget.setJobRunning(false);
-    // The pause lets the connection charge the reply to the memory budget before the next job's
-    // share is computed.
-    context.schedule(POLL_NANOS, () -> runNext(context.nanoTime()));
+    JobReservation memory = Objects.requireNonNull(finished.job.largeMemory);
+    memory.close();
+    // The pause lets the connection reserve the reply before the next job takes the memory.
+    context.schedule(POLL_NANOS, this::runNext);
     LimitExceeded exceeded = finished.job.result.exceededLimit;
-    if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && !hasAllMemory(finished.job)) {
+    if (exceeded != null && exceeded.limit() == RedisLimit.MEMORY && memory.wasShort()) {
       finished.job.setReply(
           EngineErrors.tryAgain("other connections hold the memory for large commands"),
           CommandOutcome.REFUSED);
-      if (!finished.needsAllMemory) {
+      if (finished.turn == null) {
         finished.batch.deadline.recordFailure();
         queue.addFirst(
             new QueuedJob(
-                finished.batch, finished.job, /* needsAllMemory= */ true, context.nanoTime()));
+                finished.batch, finished.job, pool.largeTurns().newTurn(), context.nanoTime()));
         return;
       }
     }

@@ -6,12 +6,14 @@ import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.large.AttemptFailure;
 import dev.flotilla.redis.large.LargeAttempt;
-import dev.flotilla.redis.large.LargeJobMemory;
 import dev.flotilla.redis.listing.DatabaseListing;
+import dev.flotilla.redis.memory.JobReservation;
+import dev.flotilla.redis.memory.LargeJobMemory;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -37,6 +39,8 @@ final class LockingReader {
   private static final int MAX_REQUEST_PAGES = 1_024;
 
   final ReadSet reads;
+  final long maxBytes;
+  final JobReservation memory;
 
   /** The cause of a failed blocking read on the job's thread, or null. */
   @Nullable Throwable failure;
@@ -49,7 +53,6 @@ final class LockingReader {
 
   private final long argumentBytes;
   private final int keyBytes;
-  private final long maxBytes;
 
   LockingReader(LaneContext context, LargeAttempt attempt, Job job) {
     this.context = context;
@@ -57,11 +60,10 @@ final class LockingReader {
     this.reads = new ReadSet(context.pageCache);
     this.argumentBytes = job.heapBytes();
     boolean reportsChanges = context.notifications.wantsKeyspaceEvents() || job.source.tracksKeys;
-    this.maxBytes = job.largeJobMemoryLimit;
+    this.maxBytes = context.environment.memory().plan().commandBytes();
+    this.memory = Objects.requireNonNull(job.largeMemory);
     this.keyBytes = KEY_OVERHEAD_BYTES + (reportsChanges ? NOTIFICATION_KEY_OVERHEAD_BYTES : 0);
-    if (argumentBytes + (long) keyBytes * job.keys.size() > job.largeJobMemoryLimit) {
-      throw LargeJobMemory.limitExceeded(job.largeJobMemoryLimit);
-    }
+    require(argumentBytes + (long) keyBytes * job.keys.size());
     // Keep only the values that a command requests, so that a DEL of many keys needs memory only
     // for their names.
     reads.dropUnwantedValues();
@@ -75,6 +77,17 @@ final class LockingReader {
         + reads.bytes()
         + reads.nameBytes()
         + (long) keyBytes * reads.keys().size();
+  }
+
+  private boolean fits(long bytes) {
+    return bytes <= maxBytes && memory.tryCover(bytes);
+  }
+
+  /** Fails the job unless it may use this much memory. */
+  void require(long bytes) {
+    if (!fits(bytes)) {
+      throw LargeJobMemory.limitExceeded(maxBytes);
+    }
   }
 
   CompletableFuture<?> lock(Stream<BatchKey> keys) {
@@ -95,9 +108,7 @@ final class LockingReader {
   }
 
   private CompletableFuture<Boolean> readNext() {
-    if (heapBytes() > maxBytes) {
-      throw LargeJobMemory.limitExceeded(maxBytes);
-    }
+    require(heapBytes());
     // Levels.V0_6 selects the request size limit and read options of release 0.6, which introduced
     // large jobs.
     if (reads.hasPendingKeys()) {
@@ -117,7 +128,7 @@ final class LockingReader {
       return CompletableFuture.completedFuture(false);
     }
     return LoopFutures.toLoop(
-            context.listing.list(query, bytes -> heapBytes() + bytes <= maxBytes),
+            context.listing.list(query, bytes -> fits(heapBytes() + bytes)),
             context.environment.loop())
         .thenApply(result -> {
           Failed failed = result.transientFailure();

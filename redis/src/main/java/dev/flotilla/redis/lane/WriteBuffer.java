@@ -3,7 +3,7 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.large.LargeJobMemory;
+import dev.flotilla.redis.memory.LargeJobMemory;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;

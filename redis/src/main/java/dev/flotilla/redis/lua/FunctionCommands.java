@@ -12,6 +12,7 @@ import static dev.flotilla.redis.command.CommandFlag.WRITE;
 import static dev.flotilla.redis.command.KeyPositions.NONE;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
@@ -32,6 +33,7 @@ import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 
 /**
  * Implements the Redis commands FCALL and FUNCTION. A function runs with the permissions of the
@@ -57,17 +59,19 @@ public final class FunctionCommands {
    * Compiles libraries and caches the results. A {@link FunctionCatalog} is one command's view of
    * their stored sources.
    */
-  private final FunctionLibraries libraries = new FunctionLibraries();
+  private final FunctionLibraries libraries;
 
-  private FunctionCommands() {}
+  private FunctionCommands(MemoryPool memory, Executor loop) {
+    libraries = new FunctionLibraries(memory, loop);
+  }
 
   /**
    * Registers the commands. Each call creates a separate cache of compiled libraries. {@code
    * RUNS_SCRIPT} keeps a command off the event loops, {@code CALLS_FUNCTION} prefetches the
    * libraries, and {@code MASS_DELETION} lets a user's role forbid the command.
    */
-  public static void register(CommandTable.Builder table) {
-    FunctionCommands functions = new FunctionCommands();
+  public static void register(CommandTable.Builder table, MemoryPool memory, Executor loop) {
+    FunctionCommands functions = new FunctionCommands(memory, loop);
     table
         .group(CommandGroup.SCRIPTING)
         .add(

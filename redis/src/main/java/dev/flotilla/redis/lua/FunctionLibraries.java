@@ -1,6 +1,8 @@
 package dev.flotilla.redis.lua;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.lua.FunctionCatalog.Library;
 import dev.flotilla.redis.lua.library.ScriptText;
@@ -11,6 +13,7 @@ import dev.flotilla.redis.view.NeedsMoreTime;
 import java.util.Collection;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.Executor;
 
 /**
  * Compiles and stores Redis function libraries, for the FUNCTION commands and for imports and
@@ -19,12 +22,18 @@ import java.util.Map;
  * is not loaded, and must be called again once it is.
  */
 public final class FunctionLibraries {
-  private static final long CACHE_BYTES = 16 << 20;
+  private final ScriptCache<LuaLibrary> cache;
 
-  // A method reference would eagerly load the Lua classes, even in a balancer that never needs
-  // them.
-  private final ScriptCache<LuaLibrary> cache =
-      new ScriptCache<>(CACHE_BYTES, library -> library.bytes());
+  /** Creates an instance outside a balancer, with a small cache. */
+  public FunctionLibraries() {
+    this(new MemoryPool(MemoryPlan.SMALLEST), Runnable::run);
+  }
+
+  FunctionLibraries(MemoryPool memory, Executor loop) {
+    // A method reference would eagerly load the Lua classes, even in a balancer that never needs
+    // them.
+    cache = new ScriptCache<>(memory, loop, library -> library.bytes());
+  }
 
   /**
    * Returns the sources of all libraries, sorted by library name.

@@ -59,7 +59,7 @@ record LuaScript(String sha, Shebang shebang, LuaCode code) implements CompiledS
     try {
       Reply reply = run.get();
       // The finished script's memory no longer counts against the command's limit.
-      host.limits().setScriptBytes(0);
+      var _ = host.limits().trySetScriptBytes(0);
       return reply;
     } catch (ScriptLimitException e) {
       if (host.isDiscarded()) {

@@ -3,9 +3,13 @@ package dev.flotilla.redis.lua;
 import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.Caches;
+import dev.flotilla.memory.MemoryPool;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Executor;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
@@ -43,14 +47,15 @@ final class ScriptCache<T> {
     }
   }
 
-  private final long maxBytes;
+  private final Caches.Share share;
   private final ToLongFunction<T> weigher;
   private final LinkedHashMap<String, T> entries = new LinkedHashMap<>(16, 0.75f, true);
   private long bytes;
 
-  ScriptCache(long maxBytes, ToLongFunction<T> weigher) {
+  /** Creates a cache that shrinks, on the executor, when the pool is short of memory. */
+  ScriptCache(MemoryPool memory, Executor executor, ToLongFunction<T> weigher) {
     this.weigher = weigher;
-    this.maxBytes = maxBytes;
+    this.share = memory.caches().open(Account.SCRIPT_CACHE, executor, this::trim);
   }
 
   synchronized @Nullable T get(String sha) {
@@ -60,8 +65,14 @@ final class ScriptCache<T> {
   synchronized void put(String sha, T entry) {
     T replaced = entries.put(sha, entry);
     bytes += weigher.applyAsLong(entry) - (replaced == null ? 0 : weigher.applyAsLong(replaced));
+    trim();
+  }
+
+  private synchronized void trim() {
+    long maxBytes = share.limit();
     while (bytes > maxBytes) {
       bytes -= weigher.applyAsLong(requireNonNull(entries.pollFirstEntry()).getValue());
     }
+    share.setBytes(bytes);
   }
 }

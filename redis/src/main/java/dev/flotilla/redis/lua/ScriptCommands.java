@@ -7,6 +7,7 @@ import static dev.flotilla.redis.command.CommandFlag.RUNS_SCRIPT;
 import static dev.flotilla.redis.command.CommandFlag.STALE;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.CommandGroup;
 import dev.flotilla.redis.command.CommandTable;
@@ -20,11 +21,12 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /** Implements the Redis commands EVAL, EVALSHA and SCRIPT. */
 public final class ScriptCommands {
-  private static final long CACHE_BYTES = 32 << 20;
+
   private static final int SHA_LENGTH = 40;
   static final String KEYS_AND_ARGS = " numkeys [key [key ...]] [arg [arg ...]]";
   static final Reply NOT_BUSY = Reply.error("NOTBUSY No scripts in execution right now.");
@@ -33,18 +35,19 @@ public final class ScriptCommands {
   private static final Reply NO_SCRIPT =
       Reply.error("NOSCRIPT No matching script. Please use EVAL.");
 
-  private final ScriptStore store =
-      new ScriptStore(new ScriptCache<>(CACHE_BYTES, ScriptCache.Entry::bytes));
+  private final ScriptStore store;
 
-  private ScriptCommands() {}
+  private ScriptCommands(MemoryPool memory, Executor loop) {
+    store = new ScriptStore(new ScriptCache<>(memory, loop, ScriptCache.Entry::bytes));
+  }
 
   /**
    * Adds each command with its syntax, Redis arity, key positions, summary, handler and flags.
    * {@code NOSCRIPT} and {@code STALE} are Redis's flags, and {@code RUNS_SCRIPT} keeps a command
    * off the event loops. Each call creates a separate cache of compiled scripts.
    */
-  public static void register(CommandTable.Builder table) {
-    ScriptCommands scripts = new ScriptCommands();
+  public static void register(CommandTable.Builder table, MemoryPool memory, Executor loop) {
+    ScriptCommands scripts = new ScriptCommands(memory, loop);
     KeyPositions keys = KeyPositions.numkeys(2);
     table
         .group(CommandGroup.SCRIPTING)

@@ -3,6 +3,7 @@ package dev.flotilla.redis.pubsub;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.view.Channels;
@@ -33,10 +34,7 @@ public final class Broker {
   /** The messages of SPUBLISH, whereas {@link #messages} has those of PUBLISH. */
   private final MessageFeed shardedMessages;
 
-  /**
-   * The memory limit for all subscriptions together. A single connection may use a quarter of it.
-   */
-  final long maxSubscriptionBytes;
+  final MemoryPool memory;
 
   /** The cluster-wide {@code notify-keyspace-events} setting. */
   private final NotificationSetting notifications;
@@ -52,8 +50,8 @@ public final class Broker {
    * @param keys the key range that covers all Redis databases
    */
   public Broker(
-      KvService router, Watches watches, TaskLoop loop, KeyInterval keys, long subscriptionBytes) {
-    this.maxSubscriptionBytes = Math.max(64 << 20, subscriptionBytes);
+      KvService router, Watches watches, TaskLoop loop, KeyInterval keys, MemoryPool memory) {
+    this.memory = memory;
     this.loop = loop;
     this.subscriptions = new Subscriptions(router, loop);
     this.messages = new MessageFeed(router, watches, loop, subscriptions, /* isSharded= */ false);

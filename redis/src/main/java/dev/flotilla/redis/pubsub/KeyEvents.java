@@ -149,6 +149,7 @@ final class KeyEvents implements OnDemandWatch.Listener {
         sendKeyevent(database, KeyEvent.DEL, key);
       }
     }
+    subscriptions.flush();
   }
 
   private static List<KeyEvent> eventsOf(Event change) {

@@ -177,7 +177,7 @@ final class MessageFeed implements OnDemandWatch.Listener {
         }
       }
     }
-
+    subscriptions.flush();
     advance();
   }
 

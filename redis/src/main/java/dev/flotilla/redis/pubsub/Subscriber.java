@@ -1,9 +1,12 @@
 package dev.flotilla.redis.pubsub;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
+import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.syntax.Glob;
@@ -54,6 +57,11 @@ public final class Subscriber {
     /** Sends an out-of-band push message. */
     void push(Reply reply);
 
+    void push(Broadcast messages);
+
+    /** Returns the user or anonymous address that the subscriptions are charged to. */
+    String callerName();
+
     /**
      * Reports that the oldest unfinished {@link Change} is waiting for a Raft group, possibly for a
      * long time.
@@ -94,7 +102,7 @@ public final class Subscriber {
   private final Deque<Change> changes = new ArrayDeque<>(1);
   private boolean changing;
   private boolean draining;
-  private long bytes;
+  private MemoryPool.@Nullable Reservation memory;
   private int patterns;
   private int sharded;
   private boolean closed;
@@ -258,13 +266,18 @@ public final class Subscriber {
       }
       addedBytes += topics.contains(topic) ? 0 : topic.bytes();
     }
-    if (bytes + addedBytes > broker.maxSubscriptionBytes / 4) {
-      return limitError(broker.maxSubscriptionBytes / 4, "connection");
+    long maxBytes = broker.memory.plan().limit(Account.SUBSCRIPTIONS);
+    if (memory().bytes() + addedBytes > maxBytes / 4) {
+      return limitError(maxBytes / 4, "connection");
     }
-    if (broker.subscriptions.bytes() + addedBytes > broker.maxSubscriptionBytes) {
-      return limitError(broker.maxSubscriptionBytes, "balancer");
+    return addedBytes > Math.max(0, memory().available()) ? limitError(maxBytes, "balancer") : null;
+  }
+
+  private MemoryPool.Reservation memory() {
+    if (memory == null) {
+      memory = broker.memory.open(Account.SUBSCRIPTIONS, connection.callerName());
     }
-    return null;
+    return memory;
   }
 
   private void unsubscribe(Reply commandName, List<Topic> requested, Consumer<Reply> onReply) {
@@ -303,7 +316,7 @@ public final class Subscriber {
   private void add(Topic topic) {
     if (topics.add(topic)) {
       broker.subscriptions.add(topic, this);
-      bytes += topic.bytes();
+      memory().adjust(topic.bytes());
       patterns += topic.isPattern() ? 1 : 0;
       sharded += topic.isSharded() ? 1 : 0;
     }
@@ -312,7 +325,7 @@ public final class Subscriber {
   private void remove(Topic topic) {
     if (topics.remove(topic)) {
       broker.subscriptions.remove(topic, this);
-      bytes -= topic.bytes();
+      memory().adjust(-topic.bytes());
       patterns -= topic.isPattern() ? 1 : 0;
       sharded -= topic.isSharded() ? 1 : 0;
     }
@@ -324,14 +337,19 @@ public final class Subscriber {
    * @param revealedKey the key that a keyspace notification names, or null for other messages; a
    *     client that may not read this key does not get the message
    */
-  void receive(Reply message, ByteString permissionKey, @Nullable ByteString revealedKey) {
+  void receive(
+      Reply message,
+      ByteString permissionKey,
+      @Nullable ByteString revealedKey,
+      MessageBatch batch) {
     if (closed) {
       return;
     }
     if (!connection.mayRead(KeyInterval.ofKey(permissionKey))) {
+      batch.flush();
       disconnect(DisconnectReason.PERMISSION_LOST);
     } else if (revealedKey == null || connection.mayRead(KeyInterval.ofKey(revealedKey))) {
-      connection.push(message);
+      batch.add(connection, message);
     }
   }
 

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.TaskLoop;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespEncoder;
+import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.view.Channels;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -31,6 +33,12 @@ final class Subscriptions implements Channels {
    */
   private static final int COUNT_BYTES = 12;
 
+  /**
+   * A message above this size is sent in a batch of its own, so that its receivers share it even if
+   * their other messages differ.
+   */
+  private static final int MAX_BATCHED_BYTES = 4 << 10;
+
   private record SubscriberSet(Predicate<ByteString> matcher, Set<Subscriber> subscribers) {}
 
   private final Map<ByteString, SubscriberSet> channels = new LinkedHashMap<>();
@@ -49,8 +57,7 @@ final class Subscriptions implements Channels {
    */
   final SubscriberCounter counter;
 
-  /** The estimated memory of all subscriptions. */
-  private long bytes;
+  private final MessageBatch batch = new MessageBatch();
 
   /**
    * The number of subscriptions whose topic (channel or pattern) can match a keyspace notification.
@@ -103,7 +110,7 @@ final class Subscriptions implements Channels {
             topic.name(), _ -> new SubscriberSet(topic.matcher(), new LinkedHashSet<>()))
         .subscribers
         .add(subscriber);
-    bytes += topic.bytes();
+
     keyEventSubscriptions += KeyEvents.canMatch(topic) ? 1 : 0;
     countByHead.merge(topic.head(), 1, Integer::sum);
   }
@@ -111,7 +118,7 @@ final class Subscriptions implements Channels {
   synchronized void remove(Topic topic, Subscriber subscriber) {
     SubscriberSet subscriberSet = mapOf(topic).get(topic.name());
     if (subscriberSet != null && subscriberSet.subscribers.remove(subscriber)) {
-      bytes -= topic.bytes();
+
       keyEventSubscriptions -= KeyEvents.canMatch(topic) ? 1 : 0;
       countByHead.computeIfPresent(topic.head(), (_, count) -> count == 1 ? null : count - 1);
       if (subscriberSet.subscribers.isEmpty()) {
@@ -126,10 +133,6 @@ final class Subscriptions implements Channels {
       case PATTERN -> patterns;
       case SHARDED_CHANNEL -> sharded;
     };
-  }
-
-  synchronized long bytes() {
-    return bytes;
   }
 
   boolean isEmpty(boolean isSharded) {
@@ -206,9 +209,21 @@ final class Subscriptions implements Channels {
     Reply push = new Reply.Push(items);
     // Permissions are granted on keys, so a pseudo-key represents the channel.
     ByteString permissionKey = MessageLog.permissionKey(channel);
-    for (Subscriber subscriber : List.copyOf(subscriberSet.subscribers)) {
-      subscriber.receive(push, permissionKey, revealedKey);
+    boolean isLarge = RespEncoder.heapBytes(RespVersion.RESP2, push) > MAX_BATCHED_BYTES;
+    if (isLarge) {
+      flush();
     }
+    for (Subscriber subscriber : List.copyOf(subscriberSet.subscribers)) {
+      subscriber.receive(push, permissionKey, revealedKey, batch);
+    }
+    if (isLarge) {
+      flush();
+    }
+  }
+
+  /** Sends the messages that were delivered. Call it before anything else reaches a subscriber. */
+  void flush() {
+    batch.flush();
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.flotilla.redis.resp;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.memory.SharedBuffers;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.Iterator;
@@ -27,7 +28,16 @@ public final class RespEncoder {
 
   private static final ByteString COLON = ByteString.copyFromUtf8(":");
 
-  private record QueuedReply(RespVersion version, Reply reply, long heapBytes) {}
+  /**
+   * A reply, or the messages of a broadcast.
+   *
+   * @param shared the reference to memory that other connections share, or null
+   */
+  private record QueuedReply(
+      RespVersion version,
+      Object content,
+      long heapBytes,
+      SharedBuffers<Broadcast>.@Nullable Buffer shared) {}
 
   private final ArrayDeque<QueuedReply> queue = new ArrayDeque<>(1);
 
@@ -43,6 +53,7 @@ public final class RespEncoder {
   private @Nullable ByteString remainingText;
 
   private long heapBytes;
+  private long sharedBytes;
 
   /** Returns the wire encoding of a reply. */
   public static ByteString encode(RespVersion version, Reply reply) {
@@ -56,9 +67,34 @@ public final class RespEncoder {
   /** Queues a reply, and returns its estimated memory. */
   public long add(RespVersion version, Reply reply) {
     long bytes = heapBytes(version, reply);
-    queue.add(new QueuedReply(version, reply, bytes));
+    queue.add(new QueuedReply(version, reply, bytes, null));
     heapBytes += bytes;
     return bytes;
+  }
+
+  /**
+   * Queues the messages of a broadcast.
+   *
+   * @param shared a reference that is closed once they are encoded or dropped, or null
+   */
+  public void add(
+      RespVersion version, Broadcast broadcast, SharedBuffers<Broadcast>.@Nullable Buffer shared) {
+    queue.add(new QueuedReply(version, broadcast, broadcast.heapBytes, shared));
+    heapBytes += broadcast.heapBytes;
+    sharedBytes += shared == null ? 0 : broadcast.heapBytes;
+  }
+
+  /** Returns the part of {@link #heapBytes()} that other connections may share. */
+  public long sharedBytes() {
+    return sharedBytes;
+  }
+
+  private void release(QueuedReply done) {
+    heapBytes -= done.heapBytes;
+    if (done.shared != null) {
+      sharedBytes -= done.heapBytes;
+      done.shared.close();
+    }
   }
 
   /** Removes the reply that has just been added. */
@@ -80,11 +116,14 @@ public final class RespEncoder {
 
   /** Drops all replies. */
   public void clear() {
+    queue.forEach(this::release);
+    if (current != null) {
+      release(current);
+    }
     queue.clear();
     openAggregates.clear();
     current = null;
     remainingText = null;
-    heapBytes = 0;
   }
 
   /** Returns the estimated memory of a reply. */
@@ -107,7 +146,7 @@ public final class RespEncoder {
         };
   }
 
-  private static long heapBytes(RespVersion version, List<? extends Reply> items) {
+  static long heapBytes(RespVersion version, List<? extends Reply> items) {
     long bytes = 0;
     for (Reply item : items) {
       bytes += heapBytes(version, item);
@@ -124,7 +163,7 @@ public final class RespEncoder {
       QueuedReply reply = current;
       Iterator<? extends Reply> items = openAggregates.peek();
       if (reply != null && remainingText == null && items == null) {
-        heapBytes -= reply.heapBytes;
+        release(reply);
         current = null;
       } else if (remainingText == null && items != null && !items.hasNext()) {
         openAggregates.pop();
@@ -137,7 +176,11 @@ public final class RespEncoder {
       } else {
         QueuedReply next = queue.remove();
         current = next;
-        begin(next.version, next.reply, out);
+        if (next.content instanceof Reply single) {
+          begin(next.version, single, out);
+        } else {
+          openAggregates.push(((Broadcast) next.content).messages.iterator());
+        }
       }
     }
   }

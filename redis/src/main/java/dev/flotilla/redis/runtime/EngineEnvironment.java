@@ -1,6 +1,7 @@
 package dev.flotilla.redis.runtime;
 
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.resp.RedisRelease;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.concurrent.Executor;
@@ -23,6 +24,7 @@ import java.util.function.Supplier;
  *     Pub/Sub subscribers
  * @param release supplies the Redis version that is reported to scripts; may be called from any
  *     thread
+ * @param memory the memory of the balancer
  */
 public record EngineEnvironment(
     RouterEnvironment router,
@@ -30,7 +32,8 @@ public record EngineEnvironment(
     IoLoop loop,
     Workers workers,
     Watches watches,
-    Supplier<RedisRelease> release) {
+    Supplier<RedisRelease> release,
+    MemoryPool memory) {
   public long nanoTime() {
     return router.ticker().nanoTime();
   }

@@ -9,8 +9,6 @@ import java.util.function.Supplier;
  * commits optimistically in one transaction, but a large job is too big for that, so it locks its
  * keys and commits in several steps. Tests lower these sizes to get many steps from little data.
  *
- * @param memoryBytes the memory limit of a large job, including its arguments; a balancer runs one
- *     such job at a time
  * @param maxOrdinaryRecords the number of keys and B+tree pages in a commit above which a job
  *     counts as large, even if it would fit an ordinary transaction
  * @param recordsPerLogEntry the number of keys or pages per step, which is one Raft log entry
@@ -18,19 +16,16 @@ import java.util.function.Supplier;
  *     called from any thread
  */
 public record LargeJobOptions(
-    long memoryBytes,
     int maxOrdinaryRecords,
     int recordsPerLogEntry,
     Supplier<Map<ByteString, Long>> remainingQuota) {
-  public LargeJobOptions(long memoryBytes, int maxOrdinaryRecords, int recordsPerLogEntry) {
-    this(memoryBytes, maxOrdinaryRecords, recordsPerLogEntry, Map::of);
+  public static final LargeJobOptions DEFAULT = new LargeJobOptions(Integer.MAX_VALUE, 400);
+
+  public LargeJobOptions(int maxOrdinaryRecords, int recordsPerLogEntry) {
+    this(maxOrdinaryRecords, recordsPerLogEntry, Map::of);
   }
 
   public LargeJobOptions withRemainingQuota(Supplier<Map<ByteString, Long>> remaining) {
-    return new LargeJobOptions(memoryBytes, maxOrdinaryRecords, recordsPerLogEntry, remaining);
-  }
-
-  public static LargeJobOptions forHeap(long heapBytes) {
-    return new LargeJobOptions(heapBytes / 2, Integer.MAX_VALUE, 400);
+    return new LargeJobOptions(maxOrdinaryRecords, recordsPerLogEntry, remaining);
   }
 }

@@ -3,13 +3,13 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.view.KeyPermissions;
 import java.util.concurrent.atomic.AtomicLong;
-import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
@@ -62,15 +62,24 @@ final class PushChannel implements Subscriber.Connection {
 
   @Override
   public void push(Reply message) {
-    push(message, connection::push);
+    push(RespEncoder.heapBytes(RespVersion.RESP2, message), () -> connection.push(message));
+  }
+
+  @Override
+  public void push(Broadcast messages) {
+    push(messages.heapBytes, () -> connection.push(messages));
+  }
+
+  @Override
+  public String callerName() {
+    return connection.callerName();
   }
 
   /**
-   * Passes the content to {@code write} on the connection's event loop. Disconnects a client that
-   * has too much unread output.
+   * Runs a write of this size on the connection's event loop. Disconnects a client that has too
+   * much unread output.
    */
-  void push(Reply content, Consumer<Reply> write) {
-    long bytes = RespEncoder.heapBytes(RespVersion.RESP2, content);
+  void push(long bytes, Runnable write) {
     if (overflowed) {
       return;
     }
@@ -78,7 +87,7 @@ final class PushChannel implements Subscriber.Connection {
     boolean isLast = overflowed;
     send(() -> {
       bytesInMailbox.addAndGet(-bytes);
-      write.accept(content);
+      write.run();
       if (isLast || connection.unreadBytes() > Subscriber.MAX_UNREAD_BYTES) {
         connection.disconnect(Subscriber.DisconnectReason.TOO_MUCH_UNREAD);
       }

@@ -36,8 +36,6 @@ public final class RedisSession {
   private final SessionTracking tracking;
   private final CommandDispatcher dispatcher;
 
-  private long chargedLargeMemoryBytes;
-
   /** Prevents reentrant calls of {@link #advance}. */
   private boolean advancing;
 
@@ -183,23 +181,12 @@ public final class RedisSession {
   }
 
   /**
-   * Updates this connection's usage of the balancer-wide memory budget for large commands and
-   * replies.
+   * Says how much of the connection's input is reserved already, so that no job reserves it again.
    */
-  public void setLargeMemoryUsage(long inputBytes, long replyBytes) {
-    if (inputBytes + replyBytes + chargedLargeMemoryBytes > 0) {
-      source.largeInputBytes = inputBytes;
-      context.largeMemory().addConnectionBytes(inputBytes + replyBytes - chargedLargeMemoryBytes);
-      chargedLargeMemoryBytes = inputBytes + replyBytes;
+  public void setLargeInputBytes(long bytes) {
+    if (source.largeInputBytes != bytes) {
+      source.largeInputBytes = bytes;
     }
-  }
-
-  /**
-   * Returns whether reading a command or MULTI of this size must pause, because other large
-   * commands or replies are using the memory.
-   */
-  public boolean shouldPauseInput(long bytes) {
-    return context.largeMemory().shouldPauseInput(bytes);
   }
 
   public int pendingCount() {

@@ -3,6 +3,7 @@ package dev.flotilla.redis.session;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.pubsub.Subscriber;
+import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
 import java.util.List;
@@ -41,6 +42,15 @@ public interface SessionConnection {
 
   /** Sends an out-of-band push message. */
   void push(Reply message);
+
+  default void push(Broadcast broadcast) {
+    broadcast.messages.forEach(this::push);
+  }
+
+  /** Returns the user or anonymous address that the connection's memory is charged to. */
+  default String callerName() {
+    return "";
+  }
 
   /** Returns the size of the replies that the client has not read yet. */
   long unreadBytes();

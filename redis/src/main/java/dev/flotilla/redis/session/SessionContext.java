@@ -9,7 +9,6 @@ import dev.flotilla.redis.read.ReadPath;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
-import dev.flotilla.redis.runtime.LargeCommandMemory;
 import dev.flotilla.redis.runtime.LoopLink;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.waiting.Waiters;
@@ -24,7 +23,6 @@ import java.util.function.Supplier;
  *
  * @param maxValueBytes supplies the cluster's limit on the size of a value
  * @param inputLimits the limits on the bytes and keys of one command or MULTI
- * @param largeMemory the balancer-wide memory budget for large commands and replies
  * @param events the metrics listener
  * @param environment the clocks, randomness and threads
  * @param reads serves read-only commands from this event loop's cache
@@ -42,7 +40,6 @@ public record SessionContext(
     CommandTable table,
     IntSupplier maxValueBytes,
     InputLimits inputLimits,
-    LargeCommandMemory largeMemory,
     EngineEvents events,
     EngineEnvironment environment,
     LoopLink link,
@@ -69,7 +66,6 @@ public record SessionContext(
         other,
         maxValueBytes,
         inputLimits,
-        largeMemory,
         events,
         environment,
         link,

@@ -6,7 +6,9 @@ import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.lane.JobResult;
 import dev.flotilla.redis.lane.JobSource;
+import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.RespEncoder;
 import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.tracking.InvalidationInbox;
 import dev.flotilla.redis.tracking.Tracker;
@@ -224,23 +226,26 @@ public final class SessionTracking implements InvalidationInbox {
   }
 
   @Override
-  public void invalidate(Reply names, boolean redirected) {
+  public void invalidate(Broadcast shared, boolean redirected) {
+    Reply names = shared.messages.getFirst();
     channel.push(
-        names,
-        _ -> {
+        shared.heapBytes,
+        () -> {
           if (connection.version() == RespVersion.RESP3) {
-            connection.push(new Reply.Push(List.of(INVALIDATE, names)));
+            connection.push(new Broadcast(new Reply.Push(List.of(INVALIDATE, names)), shared));
           } else if (redirected && isSubscriber.getAsBoolean()) {
-            connection.push(new Reply.Push(List.of(MESSAGE, CHANNEL, names)));
+            connection.push(
+                new Broadcast(new Reply.Push(List.of(MESSAGE, CHANNEL, names)), shared));
           }
         });
   }
 
   @Override
   public void redirectBroken(long id) {
+    Reply message = new Reply.Push(List.of(REDIRECT_BROKEN, Reply.integer(id)));
     channel.push(
-        new Reply.Push(List.of(REDIRECT_BROKEN, Reply.integer(id))),
-        message -> {
+        RespEncoder.heapBytes(RespVersion.RESP3, message),
+        () -> {
           if (connection.version() == RespVersion.RESP3) {
             connection.push(message);
           }

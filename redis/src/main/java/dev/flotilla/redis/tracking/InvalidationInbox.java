@@ -1,7 +1,7 @@
 package dev.flotilla.redis.tracking;
 
 import dev.flotilla.range.KeyInterval;
-import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.resp.Broadcast;
 
 /**
  * A connection that receives CLIENT TRACKING invalidations, either for its own reads or redirected
@@ -18,7 +18,7 @@ public interface InvalidationInbox {
    *
    * @param names an array of keys, or the null reply to invalidate all keys
    */
-  void invalidate(Reply names, boolean redirected);
+  void invalidate(Broadcast names, boolean redirected);
 
   /**
    * Reports that the target of this connection's REDIRECT, which has the given client ID, has

@@ -3,21 +3,29 @@ package dev.flotilla.redis.tracking;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.history.EventFilter;
 import dev.flotilla.client.history.TaskLoop;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.Caches;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.redis.pubsub.ChangeNote;
+import dev.flotilla.redis.resp.Broadcast;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.OnDemandWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.SequencedMap;
 import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Function;
 
 /**
  * The tracking table of CLIENT TRACKING: records which connections of one balancer, each
@@ -35,8 +43,14 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
    */
   public record Counts(int clients, int keys, long items, long prefixes) {}
 
-  /** The table's memory limit. Above it, the oldest keys are invalidated and evicted. */
-  static final long MAX_BYTES = 32 << 20;
+  /**
+   * The most keys that one task evicts when memory is short. Their invalidations take memory too,
+   * so clients must be able to read some before more follow.
+   */
+  private static final int EVICTIONS_PER_TASK = 1_000;
+
+  /** Enough of the shortest keys to make room for the longest. */
+  private static final int EVICTIONS_PER_KEY = 32;
 
   /** The estimated memory of one connection's entry for a key, excluding the key itself. */
   static final int ENTRY_BYTES = 256;
@@ -58,6 +72,10 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   private List<CompletableFuture<Boolean>> waiting = new ArrayList<>();
 
   private long bytes;
+  private final Caches.Share memory;
+
+  /** The invalidations of the current events, which clients in broadcast mode share. */
+  private final Map<List<ByteString>, Broadcast> broadcasts = new HashMap<>();
 
   /**
    * Redis's {@code tracking-table-max-keys}, with its default. With 0, only the memory is limited.
@@ -78,8 +96,9 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
 
   private long watchStarts;
 
-  public TrackedKeys(Watches watches, TaskLoop loop) {
+  public TrackedKeys(Watches watches, TaskLoop loop, MemoryPool pool) {
     this.loop = loop;
+    this.memory = pool.caches().open(Account.TRACKING_CACHE, loop, this::shrink);
     // NOTES selects all events, without values but with each write's note, an attachment that
     // identifies the writing connection.
     this.watch = new OnDemandWatch(watches, loop, RedisKeys.ALL_DATABASES, EventFilter.NOTES, this);
@@ -182,7 +201,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
       readers.computeIfAbsent(copy, _ -> LinkedHashSet.newLinkedHashSet(1)).add(tracker);
       bytes += ENTRY_BYTES + key.size();
     }
-    evictOverLimit();
+    var _ = evict(memory.limit(), EVICTIONS_PER_KEY);
   }
 
   public long maxKeys() {
@@ -192,14 +211,33 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   /** Sets the limit on tracked keys. Any thread may read or set this limit. */
   public void setMaxKeys(long count) {
     maxKeys = count;
-    loop.execute(this::evictOverLimit);
-    loop.execute(this::flush);
+    loop.execute(this::shrink);
   }
 
-  private void evictOverLimit() {
-    while (bytes > MAX_BYTES || (maxKeys > 0 && readers.size() > maxKeys)) {
+  private void shrink() {
+    if (!evict(memory.limit(), EVICTIONS_PER_TASK)) {
+      loop.after(0, this::shrink);
+    }
+    flush();
+  }
+
+  /** Invalidates the oldest keys, and returns whether the table is within its limits. */
+  private boolean evict(long maxBytes, int maxEvictions) {
+    for (int i = 0; i < maxEvictions && isOverLimit(maxBytes); i++) {
       invalidate(readers.firstEntry().getKey(), MAX_REVISION, 0);
     }
+    return !isOverLimit(maxBytes);
+  }
+
+  private boolean isOverLimit(long maxBytes) {
+    return bytes > maxBytes || (maxKeys > 0 && readers.size() > maxKeys);
+  }
+
+  /** Returns the invalidation of these key names. */
+  Broadcast share(List<ByteString> names, boolean isShared) {
+    Function<List<ByteString>, Broadcast> create =
+        keys -> new Broadcast(List.of(Reply.bulks(keys)));
+    return isShared ? broadcasts.computeIfAbsent(names, create) : create.apply(names);
   }
 
   /**
@@ -217,6 +255,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
 
   void untrackAll(Tracker tracker) {
     List.copyOf(tracker.keys.keySet()).forEach(key -> untrack(key, tracker));
+    memory.setBytes(bytes);
   }
 
   private void invalidate(ByteString key, long revision, long origin) {
@@ -237,6 +276,8 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
     while (!trackersToFlush.isEmpty()) {
       trackersToFlush.removeFirst().send();
     }
+    broadcasts.clear();
+    memory.setBytes(bytes);
   }
 
   // ---- watch callbacks ----
@@ -271,6 +312,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
    */
   @Override
   public void onEvents(List<Event> events) {
+    List<Map.Entry<ByteString, Long>> origins = new ArrayList<>();
     for (Event event : events) {
       ByteString key = event.getKv().getKey();
       if (event.getNoted() || RedisKeys.databaseOf(key) < 0) {
@@ -280,11 +322,15 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
       long revision = revisionOf(event);
       recent.add(key, revision, clock.incrementAndGet());
       invalidate(key, revision, origin);
-      for (Tracker tracker : broadcastTrackers) {
-        if (origin == 0 || origin != tracker.originTag()) {
-          tracker.invalidate(key);
+      origins.add(Map.entry(key, origin));
+    }
+    for (Tracker tracker : broadcastTrackers) {
+      for (Map.Entry<ByteString, Long> change : origins) {
+        if (change.getValue() == 0 || change.getValue() != tracker.originTag()) {
+          tracker.invalidate(change.getKey());
         }
       }
+      tracker.send(); // so that only one tracker's names are in memory at a time
     }
     flush();
   }

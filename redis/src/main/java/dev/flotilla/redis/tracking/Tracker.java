@@ -2,6 +2,7 @@ package dev.flotilla.redis.tracking;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.RedisKeys;
 import java.util.LinkedHashMap;
@@ -148,14 +149,14 @@ public final class Tracker {
   void send() {
     Map<ByteString, Set<ByteString>> names = unsent;
     unsent = new LinkedHashMap<>();
-    names.values().forEach(batch -> send(Reply.bulks(List.copyOf(batch))));
+    names.values().forEach(batch -> send(table.share(List.copyOf(batch), isBroadcast())));
     if (mustInvalidateAll) {
       mustInvalidateAll = false;
-      send(Reply.NULL);
+      send(new Broadcast(List.of(Reply.NULL)));
     }
   }
 
-  private void send(Reply names) {
+  private void send(Broadcast names) {
     if (redirect == null) {
       ownInbox.invalidate(names, /* redirected= */ false);
     } else if (redirect.inbox.isClosed()) {

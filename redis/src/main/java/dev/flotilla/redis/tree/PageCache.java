@@ -1,8 +1,11 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.Caches;
+import dev.flotilla.memory.MemoryPool;
 import java.util.LinkedHashMap;
-import java.util.function.LongSupplier;
+import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,21 +45,23 @@ public final class PageCache {
     }
   }
 
-  private final LongSupplier limit;
+  private final long maxBytes;
+
+  /** The part of a balancer's memory that this cache may use, or null outside a balancer. */
+  private final Caches.@Nullable Share share;
+
   private final Segment innerPages = new Segment();
   private final Segment leafPages = new Segment();
 
   public PageCache(long maxBytes) {
-    this(() -> maxBytes);
+    this.maxBytes = maxBytes;
+    this.share = null;
   }
 
-  /**
-   * Creates a cache with a variable capacity.
-   *
-   * @param limit supplies the capacity in bytes; call {@link #trim} when it decreases
-   */
-  public PageCache(LongSupplier limit) {
-    this.limit = limit;
+  /** Creates a cache that shrinks, on the executor, when the pool is short of memory. */
+  public PageCache(MemoryPool memory, Executor executor) {
+    this.maxBytes = memory.plan().limit(Account.PAGE_CACHE);
+    this.share = memory.caches().open(Account.PAGE_CACHE, executor, this::trim);
   }
 
   /** Returns whether the bytes are a page with this stamp. */
@@ -88,19 +93,21 @@ public final class PageCache {
    */
   public synchronized void put(ByteString key, long number, ByteString part) {
     remove(key, number);
-    if (weight(key, part) > limit.getAsLong() / MAX_ENTRY_DIVISOR) {
+    if (weight(key, part) > maxBytes / MAX_ENTRY_DIVISOR) {
       return;
     }
     (Page.isInner(part) ? innerPages : leafPages).add(new PageId(key, number), part);
     trim();
   }
 
-  /** Evicts pages until the rest fits the limit. */
-  public synchronized void trim() {
-    long maxBytes = limit.getAsLong();
-    while (bytes() > maxBytes) {
-      Segment segment = innerPages.bytes > maxBytes / 2 ? innerPages : leafPages;
+  private synchronized void trim() {
+    long limit = share == null ? maxBytes : share.limit();
+    while (bytes() > limit) {
+      Segment segment = innerPages.bytes > limit / 2 ? innerPages : leafPages;
       segment.remove(segment.parts.firstEntry().getKey());
+    }
+    if (share != null) {
+      share.setBytes(bytes());
     }
   }
 

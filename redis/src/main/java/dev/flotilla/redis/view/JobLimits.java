@@ -13,6 +13,9 @@ public interface JobLimits {
   long ORDINARY_ELEMENT_BYTES = 32 << 20;
   long ORDINARY_SCRIPT_BYTES = 64 << 20;
 
+  /** The heap overhead per element while a command collects elements and builds its reply. */
+  int ELEMENT_OVERHEAD_BYTES = 112;
+
   JobLimits ORDINARY = new JobLimits() {};
 
   default boolean isLarge() {
@@ -58,8 +61,13 @@ public interface JobLimits {
     return ORDINARY_SCRIPT_BYTES;
   }
 
-  /** Reports the memory use of the running script, before it calls a command. */
-  default void setScriptBytes(long bytes) {}
+  /** Reports the memory use of the running script, and returns whether the balancer has as much. */
+  default boolean trySetScriptBytes(long bytes) {
+    return true;
+  }
+
+  /** Accounts for the replies that a MULTI has collected. */
+  default void setReplyBytes(long bytes) {}
 
   /**
    * Returns the exception for a job that needs more memory.

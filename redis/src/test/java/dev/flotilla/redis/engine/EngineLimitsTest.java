@@ -8,10 +8,11 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.command.KeyPositions;
-import dev.flotilla.redis.lane.ReadSetMemory;
 import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -154,10 +155,10 @@ class EngineLimitsTest {
     assertThat(client.session.pendingCount()).isOne();
     assertThat(((Reply.Array) client.await().getFirst()).items()).hasSize(2500);
 
-    long all = ReadSetMemory.MAX_BYTES;
-    engine.readSetMemory().resize(0, all);
-    assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
-    engine.readSetMemory().resize(all, 0);
+    try (MemoryPool.Reservation others = redis.balancer().memory.open(Account.COMMANDS)) {
+      others.resize(others.available());
+      assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
+    }
   }
 
   @Test

@@ -239,7 +239,8 @@ final class FullQuotaTest {
     many.call(
         "EVAL", "for i = 1, 2000 do redis.call('HSET', i, 'f', ARGV[1]) end", "0", "v".repeat(50));
     overfill(many);
-    many.largeJobs = new LargeJobOptions(64 << 20, 1_000, 500);
+    many.heapBytes = 128 << 20;
+    many.largeJobs = new LargeJobOptions(1_000, 500);
     RedisFixture.Client client = many.addBalancer().connect();
     assertThat(client.pipeline("MULTI", "DEL text", "COPY large x", "EXEC")).endsWith(OOM);
 

@@ -42,7 +42,8 @@ class GrownDataTest {
   }
 
   private Client withMemory(int mebibytes) {
-    redis.largeJobs = new LargeJobOptions((long) mebibytes << 20, Integer.MAX_VALUE, 500);
+    redis.heapBytes = 2L * mebibytes << 20;
+    redis.largeJobs = new LargeJobOptions(Integer.MAX_VALUE, 500);
     return redis.addBalancer().connect();
   }
 
@@ -170,7 +171,8 @@ class GrownDataTest {
             .mapToObj(i -> "HSET job:" + i + " at " + i + " data " + "x".repeat(40))
             .toArray(String[]::new));
     fill("RPUSH wait", 3_000, Integer::toString);
-    redis.largeJobs = new LargeJobOptions(64 << 20, 1_000, 500);
+    redis.heapBytes = 128 << 20;
+    redis.largeJobs = new LargeJobOptions(1_000, 500);
     redis.groups.recording = true;
     String clean =
         """

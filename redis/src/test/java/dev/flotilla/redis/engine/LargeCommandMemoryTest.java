@@ -2,8 +2,11 @@ package dev.flotilla.redis.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.resp.Reply;
 import java.time.Duration;
+import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests large commands while another connection holds most of the memory reserved for them. */
@@ -11,8 +14,21 @@ final class LargeCommandMemoryTest {
   private final RedisFixture redis = ScriptedCommands.fixture();
   private final RedisFixture.Client holder = redis.connect();
 
+  private final MemoryPool pool = redis.balancer().memory;
+  private final MemoryPool.Reservation input = pool.open(Account.LARGE);
+  private final MemoryPool.Reservation replies = pool.open(Account.LARGE);
+
   LargeCommandMemoryTest() {
-    holder.session.setLargeMemoryUsage(120 << 20, 86 << 20); // leaves 10 MiB
+    input.resize(120 << 20);
+    holder.session.setLargeInputBytes(input.bytes());
+    replies.resize(replies.available() - (10 << 20));
+  }
+
+  @AfterEach
+  void jobsHaveReleasedTheirMemory() {
+    assertThat(pool.usedBytes(Account.LARGE)).isEqualTo(input.bytes() + replies.bytes());
+    assertThat(pool.usedBytes(Account.COMMANDS)).isZero();
+    assertThat(pool.largeTurns().isUnused()).isTrue();
   }
 
   @Test
@@ -25,10 +41,10 @@ final class LargeCommandMemoryTest {
     RedisFixture.Client client = redis.connect();
     client.send("FILL k 12 1000000");
     redis.advance(Duration.ofSeconds(20));
-    holder.session.setLargeMemoryUsage(120 << 20, 0);
+    replies.close();
     assertThat(holder.run("FILL own 5 1000000")).isEqualTo(Reply.OK);
     assertThat(client.take()).isEmpty();
-    holder.session.setLargeMemoryUsage(0, 0);
+    input.close();
     assertThat(client.await()).containsExactly(Reply.OK);
   }
 

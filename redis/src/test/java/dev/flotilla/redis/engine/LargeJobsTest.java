@@ -32,7 +32,8 @@ class LargeJobsTest {
   private final String c = redis.groups.keyIn(3, "c");
 
   private RedisFixture.Balancer addBalancer() {
-    redis.largeJobs = new LargeJobOptions(64 << 20, 2, 2);
+    redis.heapBytes = 128 << 20;
+    redis.largeJobs = new LargeJobOptions(2, 2);
     return redis.addBalancer();
   }
 

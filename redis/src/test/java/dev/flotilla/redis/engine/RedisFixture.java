@@ -12,6 +12,8 @@ import dev.flotilla.client.routing.cache.CacheEvents;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.range.KeyInterval;
@@ -61,7 +63,9 @@ public final class RedisFixture {
   public final MemoryGroups groups = new MemoryGroups(loop);
 
   /** Applies to the balancers that are added afterwards. */
-  public LargeJobOptions largeJobs = LargeJobOptions.forHeap(384 << 20);
+  public LargeJobOptions largeJobs = LargeJobOptions.DEFAULT;
+
+  public long heapBytes = 384 << 20;
 
   private int maxValueBytes = MAX_VALUE_BYTES;
   private final CommandTable table;
@@ -195,6 +199,7 @@ public final class RedisFixture {
   public final class Balancer {
     public final Router router;
     public final RedisEngine engine;
+    public final MemoryPool memory;
     public final RollCalls cache;
     private final SessionContext sessions;
     public int batches;
@@ -224,6 +229,7 @@ public final class RedisFixture {
               RouterEvents.NONE,
               Coordinator::new);
       TaskLoop tasks = new TaskLoop(loop, environment);
+      memory = new MemoryPool(MemoryPlan.forHeap(heapBytes));
       KeyWatches watches =
           new KeyWatches(
               router,
@@ -245,7 +251,8 @@ public final class RedisFixture {
                   loop,
                   new Threads(),
                   watches::watch,
-                  () -> RedisRelease.atLevel(level)),
+                  () -> RedisRelease.atLevel(level),
+                  memory),
               () -> maxValueBytes,
               largeJobs,
               new Counts());

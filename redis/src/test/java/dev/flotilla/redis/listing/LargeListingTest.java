@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -41,7 +40,7 @@ class LargeListingTest {
 
     assertThat(((Reply.Array) redis.run("KEYS *")).items().size()).isEqualTo(17_000);
 
-    redis.largeJobs = LargeJobOptions.forHeap(64 << 20);
+    redis.heapBytes = 64 << 20;
     Reply refusal = redis.addBalancer().connect().run("KEYS *");
     assertThat(((Reply.Failure) refusal).text().toStringUtf8()).contains("limit of 32 MiB");
   }

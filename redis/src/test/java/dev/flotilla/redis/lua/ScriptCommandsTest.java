@@ -3,6 +3,9 @@ package dev.flotilla.redis.lua;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandTable;
@@ -226,7 +229,10 @@ final class ScriptCommandsTest {
   @Test
   void theCacheDropsWhatWasUsedLongestAgo() {
     ScriptCache<ScriptCache.Entry> cache =
-        new ScriptCache<>(3 * entry("return 1").bytes(), ScriptCache.Entry::bytes);
+        new ScriptCache<>(
+            new MemoryPool(MemoryPlan.SMALLEST),
+            Runnable::run,
+            _ -> MemoryPlan.SMALLEST.limit(Account.SCRIPT_CACHE) / 3);
     for (String source : new String[] {"return 1", "return 2", "return 3"}) {
       cache.put(entry(source).sha, entry(source));
     }

@@ -11,7 +11,6 @@ import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
-import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.time.Duration;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -365,7 +364,7 @@ class PubSubTest {
             .map(ByteString::copyFromUtf8)
             .toList();
     assertThat(ReplyText.of(client.run(command))).contains("16 MiB", "-Xmx");
-    redis.largeJobs = LargeJobOptions.forHeap(1 << 30);
+    redis.heapBytes = 1 << 30;
     assertThat(ReplyText.of(redis.addBalancer().connect().run(command))).endsWith("4000]");
     assertThat(run(client, "MULTI", "SUBSCRIBE c"))
         .endsWith("-ERR Command not allowed inside a transaction");

@@ -6,7 +6,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.engine.ReplyText;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -138,7 +137,7 @@ class DumpCommandsTest {
   @Test
   void aLargeRestoreCountsItsDecodedElements() {
     RedisFixture small = new RedisFixture();
-    small.largeJobs = LargeJobOptions.forHeap(32 << 20);
+    small.heapBytes = 32 << 20;
     ByteString payload =
         RdbPayload.write(out -> {
           out.u8(RdbCodes.LIST).number(700);

@@ -4,7 +4,11 @@ import static dev.flotilla.redis.tree.TreeFixture.text;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import java.nio.ByteBuffer;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class PageCacheTest {
@@ -70,5 +74,29 @@ class PageCacheTest {
     cache.put(KEY, 2, page(2, 99_000));
     assertThat(cache.get(KEY, 1, 1)).isNotNull();
     assertThat(cache.get(KEY, 2, 2)).isNull();
+  }
+
+  @Test
+  void aLargeCommandTakesTheCachesMemoryUntilItEnds() {
+    MemoryPlan plan = MemoryPlan.SMALLEST;
+    MemoryPool pool = new MemoryPool(plan);
+    PageCache shared = new PageCache(pool, Runnable::run);
+    ByteString page = ByteString.copyFrom(new byte[100_000]);
+    Runnable fill =
+        () ->
+            LongStream.range(0, 600).forEach(number -> shared.put(ByteString.EMPTY, number, page));
+    long limit = plan.limit(Account.PAGE_CACHE);
+    long minimum = plan.minimum(Account.PAGE_CACHE);
+
+    fill.run();
+    assertThat(shared.bytes()).isBetween(limit - 2L * page.size(), limit);
+    try (MemoryPool.Reservation command = pool.open(Account.LARGE)) {
+      command.resize(plan.commandBytes());
+      assertThat(shared.bytes()).isBetween(minimum - 2L * page.size(), minimum);
+      fill.run();
+      assertThat(shared.bytes()).isBetween(minimum - 2L * page.size(), minimum);
+    }
+    fill.run();
+    assertThat(shared.bytes()).isBetween(limit - 2L * page.size(), limit);
   }
 }

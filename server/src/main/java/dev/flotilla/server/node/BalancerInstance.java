@@ -43,12 +43,6 @@ public final class BalancerInstance implements AutoCloseable {
    */
   private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(1);
 
-  /** The heap size is divided by this number to give the size of the read cache. */
-  private static final int CACHE_HEAP_DIVISOR = 6;
-
-  /** The divisor if the process also runs nodes, which have their own caches. */
-  private static final int SHARED_CACHE_HEAP_DIVISOR = 12;
-
   private final BalancerServer server;
 
   /** The file with the users and roles, or null if the cluster stores them. */
@@ -106,6 +100,11 @@ public final class BalancerInstance implements AutoCloseable {
     Credentials credentials = ProcessCredentials.loadBalancer(config);
     Tuning.Limits limits = config.tuning().limits();
     Integer eventLoops = config.balancer().eventLoops();
+    AdmissionLimits admission =
+        AdmissionLimits.of(
+            (int) limits.keyBytes(),
+            limits.valueBytes() == null ? null : limits.maxValueBytes(),
+            config.tuning().timings().requestTimeout());
     return new BalancerOptions(
         // The groups and slot table to use until the current ones have been fetched.
         FileLayout.of(config),
@@ -115,10 +114,7 @@ public final class BalancerInstance implements AutoCloseable {
         etcd(config, credentials),
         redis(config, credentials),
         Version.text(),
-        AdmissionLimits.of(
-            (int) limits.keyBytes(),
-            limits.valueBytes() == null ? null : limits.maxValueBytes(),
-            config.tuning().timings().requestTimeout()),
+        network == null ? admission : admission.inSharedHeap(),
         RouterOptions.defaults(),
         access,
         config.balancer().jwtOptions(),
@@ -131,11 +127,7 @@ public final class BalancerInstance implements AutoCloseable {
           new SecurityMeters(config, credentials).bindTo(registry);
         },
         network,
-        // The number of event loops, each of which has its own read cache, followed by the caches'
-        // total size.
-        eventLoops == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : eventLoops,
-        ProcessSize.current().heapBytes()
-            / (network == null ? CACHE_HEAP_DIVISOR : SHARED_CACHE_HEAP_DIVISOR));
+        eventLoops == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : eventLoops);
   }
 
   /**

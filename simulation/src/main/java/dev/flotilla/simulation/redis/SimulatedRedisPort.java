@@ -8,6 +8,8 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.redis.RedisCommands;
@@ -127,7 +129,8 @@ final class SimulatedRedisPort {
             loops.all.getFirst(),
             new SingleThreadWorkers(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch,
-            () -> RedisRelease.V7_4);
+            () -> RedisRelease.V7_4,
+            new MemoryPool(MemoryPlan.forHeap(384 << 20)));
     // The balancer's read cache, named after the requests (roll calls) with which it asks the
     // groups which keys have changed.
     RollCalls cache = process.openCache();
@@ -145,11 +148,10 @@ final class SimulatedRedisPort {
             environment,
             () -> maxValueBytes,
             jobMode == JobMode.ORDINARY || jobMode == JobMode.ORDINARY_WITHOUT_FAULTS
-                ? LargeJobOptions.forHeap(384 << 20)
+                ? LargeJobOptions.DEFAULT
                 : new LargeJobOptions(
-                    // The memory limit, the records above which a job is large, and the records per
-                    // step.
-                    192 << 20, random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),
+                    // The records above which a job is large, and the records per step.
+                    random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),
             new EngineObserver());
     for (SimulatedLoops.Loop each : loops.all) {
       RollCalls loopCache = sessions.isEmpty() ? cache : process.newCache(each::after);

@@ -72,8 +72,7 @@ final class GuardedCluster implements AutoCloseable {
         null,
         _ -> {},
         null,
-        1,
-        1 << 20);
+        1);
   }
 
   static AccessTable.Builder table() {

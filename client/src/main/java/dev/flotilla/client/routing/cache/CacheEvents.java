@@ -36,6 +36,6 @@ public interface CacheEvents {
    */
   default void onGroupInvalidated() {}
 
-  /** Records that the cache's heap usage grew by the given number of bytes. */
+  /** Records that the cache's heap usage changed by the given number of bytes. */
   default void onGrowth(long bytes) {}
 }

@@ -86,6 +86,10 @@ final class RecordCache {
   private long prefetched;
 
   private int usedSlots;
+
+  /** The number of segments that the ring may fill now. */
+  private int maxSegments;
+
   private int allocatedSegments;
 
   /** The next address. It begins at the second segment, so that no address is 0. */
@@ -108,6 +112,24 @@ final class RecordCache {
         (int) Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), INITIAL_SLOTS, 1 << 26);
     long ringBytes = maxBytes - (long) maxSlots * SLOT_BYTES;
     segments = new ByteBuffer[Math.clamp(ringBytes / SEGMENT_BYTES, MIN_SEGMENTS, 1 << 20)];
+    maxSegments = segments.length;
+  }
+
+  /** Changes the size, up to the one given at construction. Shrinking evicts the oldest records. */
+  void setLimit(long maxBytes) {
+    long ringBytes = maxBytes - (long) index.length * Long.BYTES;
+    maxSegments = Math.clamp(ringBytes / SEGMENT_BYTES, MIN_SEGMENTS, segments.length);
+    while (allocatedSegments > maxSegments) {
+      evictOldestSegment();
+    }
+  }
+
+  private ByteBuffer evictOldestSegment() {
+    ByteBuffer oldest = segment(tail);
+    segments[ringIndexOf(tail)] = null;
+    allocatedSegments--;
+    tail += SEGMENT_BYTES;
+    return oldest;
   }
 
   boolean isEmpty() {
@@ -264,16 +286,15 @@ final class RecordCache {
   }
 
   private void beginSegment() {
+    ByteBuffer next =
+        allocatedSegments == maxSegments
+            ? evictOldestSegment()
+            : ByteBuffer.allocate(SEGMENT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
     headSegment = head >>> SEGMENT_SHIFT;
     headRingIndex = (int) (headSegment % segments.length);
-    int ringIndex = headRingIndex;
-    if (segments[ringIndex] == null) {
-      segments[ringIndex] = ByteBuffer.allocate(SEGMENT_BYTES).order(ByteOrder.LITTLE_ENDIAN);
-      allocatedSegments++;
-    }
-    long ringBytes = (long) segments.length * SEGMENT_BYTES;
-    tail = Math.max(tail, head + SEGMENT_BYTES - ringBytes);
-    reinsertBelow = head + SEGMENT_BYTES - ringBytes / 4 * 3;
+    segments[headRingIndex] = next;
+    allocatedSegments++;
+    reinsertBelow = head + SEGMENT_BYTES - (long) maxSegments * SEGMENT_BYTES / 4 * 3;
   }
 
   /**

@@ -22,6 +22,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -112,6 +113,7 @@ public final class RollCalls {
   private long fillNumber;
 
   private long reportedBytes;
+  private LongConsumer sizeListener = bytes -> {};
 
   /** The number of running rounds that must end before the next rounds start. */
   private int blockingRounds;
@@ -543,10 +545,23 @@ public final class RollCalls {
     return loop.ticker().nanoTime();
   }
 
+  /** Reports the cache's size whenever it has changed. Call it before the cache is used. */
+  public void onResize(LongConsumer listener) {
+    sizeListener = listener;
+  }
+
+  /** Changes the cache's size, up to the capacity given at construction. */
+  public void setLimit(long maxBytes) {
+    cache.setLimit(maxBytes);
+    reportSize();
+  }
+
   private void reportSize() {
     if (cache.bytes() != reportedBytes) {
-      events.onGrowth(cache.bytes() - reportedBytes);
+      long growth = cache.bytes() - reportedBytes;
       reportedBytes = cache.bytes();
+      events.onGrowth(growth);
+      sizeListener.accept(reportedBytes);
     }
   }
 }

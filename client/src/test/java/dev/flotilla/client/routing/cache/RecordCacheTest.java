@@ -112,6 +112,26 @@ class RecordCacheTest {
   }
 
   @Test
+  void aLowerLimitEvictsTheOldestRecordsAndAHigherOneLetsItGrowAgain() {
+    RecordCache cache = new RecordCache(SHARE);
+    ByteString value = ByteString.copyFrom(new byte[1_000]);
+    for (int round = 0; round < 3; round++) {
+      int last = 2_000 * round + 1_999;
+      cache.setLimit(SHARE);
+      for (int i = 2_000 * round; i <= last; i++) {
+        put(cache, key(i), value);
+      }
+      assertThat(cache.bytes()).isGreaterThan(SHARE * 3 / 4);
+      assertThat(find(cache, key(last - 600))).isNotEqualTo(RecordCache.NONE);
+
+      cache.setLimit(SHARE / 2);
+      assertThat(cache.bytes()).isLessThanOrEqualTo(SHARE / 2);
+      assertThat(find(cache, key(last - 600))).isEqualTo(RecordCache.NONE);
+      assertThat(find(cache, key(last - 100))).isNotEqualTo(RecordCache.NONE);
+    }
+  }
+
+  @Test
   void anEmptyCacheTakesNextToNothing() {
     assertThat(new RecordCache(1L << 34).bytes()).isLessThan(8 << 10);
   }

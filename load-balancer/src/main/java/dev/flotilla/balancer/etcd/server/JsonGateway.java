@@ -107,7 +107,7 @@ final class JsonGateway {
     JsonResponseWriter writer =
         method.getType().serverSendsOneMessage()
             ? new JsonResponseWriter.Unary()
-            : new JsonResponseWriter.Streaming();
+            : new JsonResponseWriter.Streaming(request.permit());
     // IN_JSON tells the services that their response will be sent as JSON.
     Context context =
         AdmissionInterceptor.context(

@@ -1,7 +1,9 @@
 package dev.flotilla.balancer.etcd.server;
 
 import com.google.protobuf.Message;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.http.ChunkedBody;
+import dev.flotilla.balancer.http.EventStream;
 import dev.flotilla.balancer.http.WebResponse;
 import io.grpc.Status;
 import java.nio.ByteBuffer;
@@ -63,12 +65,20 @@ abstract sealed class JsonResponseWriter {
 
   /** A streamed response with one line per message. The first result sets the HTTP status. */
   static final class Streaming extends JsonResponseWriter {
-    private final ChunkedBody body = new ChunkedBody();
+    private static final byte[] NOTHING = {};
+
+    private final EventStream events;
+    private final ChunkedBody body;
     private boolean started;
+
+    Streaming(Permit permit) {
+      events = new EventStream(permit);
+      body = events.body;
+    }
 
     @Override
     void onReady(Runnable action) {
-      body.onReady(action);
+      events.onReady(action);
     }
 
     @Override
@@ -77,7 +87,7 @@ abstract sealed class JsonResponseWriter {
         started = true;
         response.complete(new WebResponse(200).chunks(WebResponse.JSON, body));
       }
-      body.write(JsonMessages.writeResult(message));
+      events.write("etcd", message, () -> JsonMessages.writeResult(message), _ -> NOTHING, NOTHING);
     }
 
     @Override
@@ -103,7 +113,7 @@ abstract sealed class JsonResponseWriter {
 
     @Override
     boolean isReady() {
-      return body.isReady();
+      return events.isReady();
     }
   }
 }

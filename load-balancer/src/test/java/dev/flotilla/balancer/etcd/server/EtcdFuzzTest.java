@@ -11,6 +11,8 @@ import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.TestConnection;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.Network;
 import dev.flotilla.testing.Fuzzer;
 import io.grpc.SynchronizationContext;
@@ -90,7 +92,8 @@ final class EtcdFuzzTest {
                 gate.access(),
                 still,
                 loop,
-                network)) {
+                network,
+                new MemoryPool(MemoryPlan.SMALLEST))) {
       Routes routes = new Routes(JsonGateway.routes(services.definitions()), JsonErrors::of);
       try (TestConnection connection = new TestConnection(routes, gate)) {
         connection.send(request(LEASE));

@@ -12,6 +12,8 @@ import dev.flotilla.balancer.etcd.LocalKeyspace;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.Network;
 import io.grpc.BindableService;
 import io.grpc.ServerServiceDefinition;
@@ -63,7 +65,8 @@ public final class EtcdPort implements AutoCloseable {
             gate.access(),
             new RouterEnvironment(System::nanoTime, timer, new SecureRandom()),
             network.nextLoop(),
-            network);
+            network,
+            new MemoryPool(MemoryPlan.SMALLEST));
     List<ServerServiceDefinition> definitions = new ArrayList<>(services.definitions());
     for (BindableService replacement : replacements) {
       ServerServiceDefinition definition = replacement.bindService();

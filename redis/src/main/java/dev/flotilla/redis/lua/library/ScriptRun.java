@@ -194,6 +194,7 @@ public final class ScriptRun extends LuaMachine {
   private static LuaBudget budgetOf(ScriptHost host) {
     LuaBudget budget = new LuaBudget(FIRST_ID);
     budget.limitMemory(host.limits().maxScriptBytes(), host.limits().isLarge());
+    budget.reserveWith(host.limits()::trySetScriptBytes);
     if (host.isOnShortTaskThread()) {
       budget.capRemainingSteps(SHORT_TASK_STEPS);
     } else {
@@ -243,7 +244,7 @@ public final class ScriptRun extends LuaMachine {
 
   Reply callCommand(List<ByteString> command) {
     JobLimits limits = host.limits();
-    limits.setScriptBytes(budget().bytes());
+    var _ = limits.trySetScriptBytes(budget().bytes());
     Reply reply = host.call(command);
     budget().limitMemory(limits.maxScriptBytes(), limits.isLarge());
     long steps = host.commandSteps();

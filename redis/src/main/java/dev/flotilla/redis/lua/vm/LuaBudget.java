@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lua.vm;
 
 import dev.flotilla.redis.lua.vm.ScriptLimitException.Resource;
+import java.util.function.LongPredicate;
 import java.util.function.LongSupplier;
 
 /**
@@ -28,6 +29,7 @@ public final class LuaBudget {
   static final int STRING_OVERHEAD_BYTES = 40;
 
   private static final int BYTES_PER_STEP = 64;
+  private static final int REPORT_STEP_BYTES = 256 << 10;
 
   private long grantedSteps = BASE_STEPS;
   private long stepsLeft = BASE_STEPS;
@@ -36,6 +38,8 @@ public final class LuaBudget {
   private boolean sharesMemory;
   private long bytes;
   private long liveBytes;
+  private LongPredicate reserve = _ -> true;
+  private long reportAtBytes = REPORT_STEP_BYTES;
   private long measureAtBytes = DEFAULT_MAX_BYTES / 2;
   private final int firstId;
   private int lastId;
@@ -97,10 +101,20 @@ public final class LuaBudget {
 
   public void allocate(long size) {
     bytes += size;
-    if (bytes > maxBytes) {
+    if (bytes > maxBytes || (bytes > reportAtBytes && !report())) {
       throw new ScriptLimitException(Resource.MEMORY, (maxBytes >> 20) + " MiB of memory");
     }
     chargeBytesScanned(Math.max(0, size));
+  }
+
+  /** Reports the memory use as it grows. The script ends if the predicate returns false. */
+  public void reserveWith(LongPredicate tryReserve) {
+    reserve = tryReserve;
+  }
+
+  private boolean report() {
+    reportAtBytes = bytes + REPORT_STEP_BYTES;
+    return reserve.test(bytes);
   }
 
   public void allocateString(long length) {

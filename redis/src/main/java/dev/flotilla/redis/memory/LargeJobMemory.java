@@ -1,4 +1,4 @@
-package dev.flotilla.redis.large;
+package dev.flotilla.redis.memory;
 
 import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.LimitExceeded;
@@ -12,10 +12,9 @@ import java.util.function.LongSupplier;
  * job.
  */
 public final class LargeJobMemory implements JobLimits {
-  /** The heap overhead per element while a command collects elements and builds its reply. */
-  private static final int ELEMENT_OVERHEAD_BYTES = 112;
 
   private final long maxBytes;
+  private final JobReservation reservation;
   private final LongSupplier jobBytes;
   private long scriptBytes;
   private long replyBytes;
@@ -29,7 +28,8 @@ public final class LargeJobMemory implements JobLimits {
    *
    * @param jobBytes supplies the heap size of the job's arguments, reads and buffered writes
    */
-  public LargeJobMemory(long maxBytes, LongSupplier jobBytes) {
+  public LargeJobMemory(long maxBytes, JobReservation reservation, LongSupplier jobBytes) {
+    this.reservation = reservation;
     this.maxBytes = maxBytes;
     this.jobBytes = jobBytes;
   }
@@ -46,6 +46,11 @@ public final class LargeJobMemory implements JobLimits {
     return maxBytes - jobBytes.getAsLong() - scriptBytes - replyBytes - elementBytes - pageBytes;
   }
 
+  private boolean fits(long moreBytes) {
+    long free = freeBytes();
+    return moreBytes <= free && reservation.tryCover(maxBytes - free + moreBytes);
+  }
+
   public boolean isNearlyFull() {
     return freeBytes() < maxBytes / 8;
   }
@@ -60,7 +65,7 @@ public final class LargeJobMemory implements JobLimits {
     pageBytes = 0;
   }
 
-  /** Accounts for the replies that a MULTI has collected. */
+  @Override
   public void setReplyBytes(long bytes) {
     replyBytes = bytes;
     scriptBytes = 0;
@@ -82,7 +87,7 @@ public final class LargeJobMemory implements JobLimits {
   /** Throws unless the given number of additional bytes fits into the budget. */
   @Override
   public void checkWriteSize(long bytes) {
-    if (bytes > freeBytes()) {
+    if (!fits(bytes)) {
       throw limitExceeded(maxBytes);
     }
   }
@@ -103,8 +108,9 @@ public final class LargeJobMemory implements JobLimits {
   }
 
   @Override
-  public void setScriptBytes(long bytes) {
+  public boolean trySetScriptBytes(long bytes) {
     scriptBytes = bytes;
+    return reservation.tryCover(Math.min(maxBytes, maxBytes - freeBytes()));
   }
 
   /**

@@ -1,0 +1,283 @@
+package dev.flotilla.memory;
+
+import static dev.flotilla.memory.Account.Kind.CACHE;
+import static dev.flotilla.memory.Account.Kind.DIRECT;
+import static dev.flotilla.memory.Account.Kind.LASTING;
+import static dev.flotilla.memory.Account.Kind.TRANSIENT;
+
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.Iterator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLongArray;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The memory of a balancer: an asynchronous semaphore over bytes, with the limits of a {@link
+ * MemoryPlan}. Thread-safe. Small requests reserve nothing, so they never take its lock.
+ */
+public final class MemoryPool {
+  /** An account this small is not why the pool is full, so it loses no connection for that. */
+  private static final long MIN_EVICTED_BYTES = 4 << 20;
+
+  private record Share(Account account, String caller) {}
+
+  private record Waiter(Reservation reservation, long bytes, CompletableFuture<Boolean> granted) {}
+
+  private record Eviction(Runnable close, BooleanSupplier isLastResort) {}
+
+  private final MemoryPlan plan;
+  private final Caches caches;
+  private final TurnQueue largeTurns = new TurnQueue(1);
+  private final AtomicLongArray used = new AtomicLongArray(Account.values().length);
+
+  // Guarded by this.
+  private final Map<Share, Long> shares = new HashMap<>();
+  private final Set<Waiter> waiters = new LinkedHashSet<>();
+  private final Set<Reservation> evictable = new LinkedHashSet<>();
+  private long lastingBytes;
+
+  /** The heap of all accounts but the caches. */
+  private volatile long workBytes;
+
+  public MemoryPool(MemoryPlan plan) {
+    this.plan = plan;
+    this.caches = new Caches(plan, used, () -> workBytes);
+  }
+
+  public MemoryPlan plan() {
+    return plan;
+  }
+
+  public Caches caches() {
+    return caches;
+  }
+
+  /** Returns the queue of the requests that may wait for memory in {@link Account#LARGE}. */
+  public TurnQueue largeTurns() {
+    return largeTurns;
+  }
+
+  public long usedBytes(Account account) {
+    return used.get(account.ordinal());
+  }
+
+  /** Returns what is left of the account's own limit, without taking the lock. */
+  public long freeBytes(Account account) {
+    return plan.limit(account) - usedBytes(account);
+  }
+
+  /** Returns the caller that holds the most of an account, with its bytes. */
+  public synchronized Optional<Map.Entry<String, Long>> largestCaller(Account account) {
+    return shares.entrySet().stream()
+        .filter(share -> share.getKey().account == account)
+        .max(Map.Entry.comparingByValue())
+        .map(share -> Map.entry(share.getKey().caller, share.getValue()));
+  }
+
+  /** Opens an empty reservation that counts against no caller's share. */
+  public Reservation open(Account account) {
+    return open(account, null);
+  }
+
+  public Reservation open(Account account, @Nullable String caller) {
+    return new Reservation(account, caller == null ? null : new Share(account, caller));
+  }
+
+  /** The bytes that one holder has in one account. Once closed, it gets no more. */
+  public final class Reservation implements AutoCloseable {
+    private final Account account;
+    private final @Nullable Share share;
+
+    // Written under the pool's lock.
+    private volatile long bytes;
+    private boolean closed;
+    private @Nullable Eviction eviction;
+
+    private Reservation(Account account, @Nullable Share share) {
+      this.account = account;
+      this.share = share;
+    }
+
+    /**
+     * Lets the pool close this reservation when it is the largest of an overfull account.
+     *
+     * @param close closes the holder's connection; called on any thread
+     * @param isLastResort whether all other holders are closed first
+     */
+    public Reservation evictWith(Runnable close, BooleanSupplier isLastResort) {
+      eviction = new Eviction(close, isLastResort);
+      return this;
+    }
+
+    public long bytes() {
+      return bytes;
+    }
+
+    /** Returns how much this reservation can grow now, which is negative beyond a limit. */
+    public long available() {
+      synchronized (MemoryPool.this) {
+        long room = freeBytes(account);
+        if (share != null) {
+          room = Math.min(room, plan.callerLimit(account) - shares.getOrDefault(share, 0L));
+        }
+        if (account.kind == LASTING) {
+          room = Math.min(room, plan.poolBytes() - plan.limit(Account.REQUESTS) - lastingBytes);
+        }
+        long pool = account.kind == TRANSIENT ? plan.transientBytes() : plan.poolBytes();
+        return closed ? -1 : account.kind == DIRECT ? room : Math.min(room, pool - workBytes);
+      }
+    }
+
+    /** Grows without waiting, and returns whether there was room. */
+    public boolean tryAdd(long more) {
+      return change(more, /* isTotal= */ false, 0);
+    }
+
+    /** Sets the size without waiting, unless that would leave less than the headroom free. */
+    public boolean tryResize(long total, long headroom) {
+      return total == bytes || change(total, /* isTotal= */ true, headroom);
+    }
+
+    /** Sets the size of memory that is already in use, even beyond the limits. */
+    public void resize(long total) {
+      tryResize(total, Long.MIN_VALUE);
+    }
+
+    /** Like {@link #resize}, for a difference. No more is released than is held. */
+    public void adjust(long difference) {
+      change(difference, /* isTotal= */ false, Long.MIN_VALUE);
+    }
+
+    /**
+     * Grows as soon as there is room. Waiters are served in order, skipping those that do not fit.
+     *
+     * @return a future of whether it grew; complete it with false to stop waiting
+     */
+    public CompletableFuture<Boolean> add(long more) {
+      if (tryAdd(more)) {
+        return CompletableFuture.completedFuture(true);
+      }
+      Waiter waiter = new Waiter(this, more, new CompletableFuture<>());
+      update(() -> waiters.add(waiter));
+      var unused = waiter.granted.thenRun(() -> forget(waiter));
+      return waiter.granted;
+    }
+
+    private boolean change(long amount, boolean isTotal, long headroom) {
+      List<Runnable> effects = new ArrayList<>(0);
+      synchronized (MemoryPool.this) {
+        long more = Math.max(-bytes, isTotal ? amount - bytes : amount);
+        if (closed || (more > 0 && available() - more < headroom)) {
+          return false;
+        }
+        book(more);
+        if (more < 0) {
+          grantWaiters(effects);
+        } else if (eviction != null) {
+          evictWhileOverfull(account, effects);
+        }
+      }
+      run(effects);
+      return true;
+    }
+
+    private void book(long more) {
+      bytes = bytes + more;
+      used.addAndGet(account.ordinal(), more);
+      workBytes = workBytes + (account.kind == DIRECT || account.kind == CACHE ? 0 : more);
+      lastingBytes += account.kind == LASTING ? more : 0;
+      if (share != null) {
+        shares.compute(share, (key, held) -> sumOrNull(held, more));
+      }
+      if (eviction != null && bytes == 0) {
+        evictable.remove(this);
+      } else if (eviction != null) {
+        evictable.add(this);
+      }
+    }
+
+    private void end() {
+      closed = true;
+      book(-bytes);
+    }
+
+    @Override
+    public void close() {
+      update(this::end);
+    }
+  }
+
+  private static @Nullable Long sumOrNull(@Nullable Long held, long more) {
+    long sum = (held == null ? 0 : held) + more;
+    return sum == 0 ? null : sum;
+  }
+
+  private synchronized void forget(Waiter waiter) {
+    waiters.remove(waiter);
+  }
+
+  private void update(Runnable change) {
+    List<Runnable> effects = new ArrayList<>(0);
+    synchronized (this) {
+      change.run();
+      grantWaiters(effects);
+    }
+    run(effects);
+  }
+
+  /** Runs callbacks outside the lock, because they may call the pool again. */
+  private void run(List<Runnable> effects) {
+    caches.shrinkIfShort();
+    effects.forEach(Runnable::run);
+  }
+
+  private void grantWaiters(List<Runnable> effects) {
+    for (Iterator<Waiter> all = waiters.iterator(); all.hasNext(); ) {
+      Waiter next = all.next();
+      Reservation reservation = next.reservation;
+      if (reservation.closed) {
+        all.remove();
+        effects.add(() -> next.granted.complete(false));
+      } else if (reservation.available() >= next.bytes) {
+        all.remove();
+        reservation.book(next.bytes);
+        effects.add(() -> {
+          if (!next.granted.complete(true)) {
+            reservation.adjust(-next.bytes); // the waiter has just given up
+          }
+        });
+      }
+    }
+  }
+
+  private void evictWhileOverfull(Account account, List<Runnable> effects) {
+    while (freeBytes(account) < 0
+        || (workBytes > plan.poolBytes() && usedBytes(account) > MIN_EVICTED_BYTES)) {
+      Reservation largest =
+          evictable.stream()
+              .filter(each -> each.account == account)
+              .max(
+                  Comparator.comparing(MemoryPool::isEvictedFirst)
+                      .thenComparingLong(Reservation::bytes))
+              .orElse(null);
+      if (largest == null || largest.eviction == null) {
+        return;
+      }
+      largest.end();
+      effects.add(largest.eviction.close);
+      grantWaiters(effects);
+    }
+  }
+
+  private static boolean isEvictedFirst(Reservation reservation) {
+    return reservation.eviction != null && !reservation.eviction.isLastResort.getAsBoolean();
+  }
+}

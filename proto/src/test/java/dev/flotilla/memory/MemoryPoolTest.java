@@ -1,0 +1,162 @@
+package dev.flotilla.memory;
+
+import static dev.flotilla.memory.Account.COMMANDS;
+import static dev.flotilla.memory.Account.EVENTS;
+import static dev.flotilla.memory.Account.LARGE;
+import static dev.flotilla.memory.Account.OVERDRAFT;
+import static dev.flotilla.memory.Account.REQUESTS;
+import static dev.flotilla.memory.Account.SUBSCRIPTIONS;
+import static dev.flotilla.memory.Account.WATCHES;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import dev.flotilla.memory.MemoryPool.Reservation;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import org.junit.jupiter.api.Test;
+
+final class MemoryPoolTest {
+  private static final long MIB = 1 << 20;
+
+  private final MemoryPlan plan = MemoryPlan.forHeap(384 * MIB);
+  private final MemoryPool pool = new MemoryPool(plan);
+  private final long share = plan.callerLimit(REQUESTS);
+  private final Reservation greedy = pool.open(REQUESTS, "greedy");
+  private final Reservation modest = pool.open(REQUESTS, "modest");
+
+  private Reservation fill(Account account) {
+    Reservation all = pool.open(account);
+    assertThat(all.tryAdd(all.available())).isTrue();
+    return all;
+  }
+
+  @Test
+  void oneCallerGetsItsShareAndNeverAll() {
+    assertThat(greedy.tryAdd(share)).isTrue();
+    assertThat(pool.open(REQUESTS, "greedy").tryAdd(1)).isFalse();
+    assertThat(modest.tryAdd(share / 2)).isTrue();
+    assertThat(pool.largestCaller(REQUESTS)).contains(Map.entry("greedy", share));
+  }
+
+  @Test
+  void aShareHasRoomForTheLargestRequestHoweverSmallTheHeap() {
+    MemoryPool small = new MemoryPool(MemoryPlan.forHeap(10));
+    assertThat(small.open(REQUESTS, "greedy").tryAdd(32 * MIB)).isTrue();
+    assertThat(small.open(REQUESTS, "modest").tryAdd(1)).isFalse();
+  }
+
+  @Test
+  void aWaitingReaderGetsMemoryWhenItsCallerReleasesSome() {
+    greedy.resize(share);
+    Reservation reader = pool.open(REQUESTS, "greedy");
+    CompletableFuture<Boolean> first = reader.add(share * 6 / 10);
+    CompletableFuture<Boolean> second = pool.open(REQUESTS, "greedy").add(share * 6 / 10);
+    assertThat(modest.add(share * 6 / 10)).isCompletedWithValue(true);
+    assertThat(first).isNotDone();
+
+    greedy.close();
+    assertThat(first).isCompletedWithValue(true);
+    assertThat(second).isNotDone();
+    reader.close();
+    assertThat(second).isCompletedWithValue(true);
+  }
+
+  @Test
+  void aReaderThatStoppedWaitingOrHasGoneTakesNothing() {
+    greedy.resize(share);
+    pool.open(REQUESTS, "greedy").add(MIB).complete(false);
+    Reservation gone = pool.open(REQUESTS, "greedy");
+    CompletableFuture<Boolean> waiting = gone.add(MIB);
+    gone.close();
+    assertThat(waiting).isCompletedWithValue(false);
+    greedy.close();
+    assertThat(pool.usedBytes(REQUESTS)).isZero();
+  }
+
+  @Test
+  void aReservationReleasesNoMoreThanItHolds() {
+    modest.resize(MIB);
+    greedy.resize(1);
+    greedy.adjust(-2);
+    assertThat(pool.usedBytes(REQUESTS)).isEqualTo(MIB);
+  }
+
+  @Test
+  void accountsShareThePoolAndWaitersOfOneGetWhatAnotherReleases() {
+    Reservation large = fill(LARGE);
+    fill(COMMANDS);
+    CompletableFuture<Boolean> waiting = greedy.add(MIB);
+    assertThat(waiting).isNotDone();
+    large.close();
+    assertThat(waiting).isCompletedWithValue(true);
+  }
+
+  /** etcd's clients never retry a refused watch, and an event cannot be refused at all. */
+  @Test
+  void workThatCanWaitLeavesRoomForWatchesAndEvents() {
+    fill(LARGE);
+    fill(COMMANDS);
+    assertThat(pool.open(WATCHES, "modest").tryAdd(8 * MIB)).isTrue();
+    assertThat(pool.open(EVENTS).tryAdd(8 * MIB)).isTrue();
+  }
+
+  @Test
+  void watchesAndSubscriptionsLeaveRoomForRequests() {
+    MemoryPool small = new MemoryPool(MemoryPlan.SMALLEST);
+    for (Account lasting : List.of(WATCHES, SUBSCRIPTIONS)) {
+      Reservation all = small.open(lasting);
+      all.resize(all.available());
+    }
+    assertThat(small.open(REQUESTS, "modest").tryAdd(32 * MIB)).isTrue();
+  }
+
+  @Test
+  void anOverfullAccountLosesItsLargestHolderAndALastResortLast() {
+    List<String> evicted = new ArrayList<>();
+    long limit = plan.limit(OVERDRAFT);
+    pool.open(OVERDRAFT).evictWith(() -> evicted.add("spared"), () -> true).resize(limit / 2);
+    pool.open(OVERDRAFT).evictWith(() -> evicted.add("large"), () -> false).resize(limit / 3);
+    pool.open(OVERDRAFT).evictWith(() -> evicted.add("small"), () -> false).resize(limit / 4);
+    assertThat(evicted).containsExactly("large");
+    assertThat(pool.usedBytes(OVERDRAFT)).isEqualTo(limit / 2 + limit / 4);
+  }
+
+  @Test
+  void anOverfullPoolEvictsBelowTheAccountsOwnLimit() {
+    fill(LARGE);
+    fill(COMMANDS);
+    List<String> evicted = new ArrayList<>();
+    pool.open(OVERDRAFT)
+        .evictWith(() -> evicted.add("it"), () -> false)
+        .resize(plan.limit(OVERDRAFT));
+    assertThat(evicted).containsExactly("it");
+  }
+
+  /** Whatever happens in whatever order, the limits hold, and in the end everything is free. */
+  @Test
+  void limitsHoldInAnyOrder() {
+    SplittableRandom random = new SplittableRandom(7);
+    List<Account> accounts = List.of(REQUESTS, COMMANDS, LARGE, WATCHES, EVENTS);
+    List<Reservation> open = new ArrayList<>();
+    for (int i = 0; i < 20_000; i++) {
+      if (random.nextInt(3) > 0 && open.size() < 40) {
+        open.add(pool.open(accounts.get(random.nextInt(accounts.size())), "c" + random.nextInt(4)));
+        var _ = open.getLast().add(1 + random.nextLong(share));
+      } else if (!open.isEmpty()) {
+        open.remove(random.nextInt(open.size())).close();
+      }
+      for (Account account : accounts) {
+        assertThat(pool.usedBytes(account)).isBetween(0L, plan.limit(account));
+        assertThat(pool.largestCaller(account).map(Map.Entry::getValue).orElse(0L))
+            .isBetween(0L, plan.callerLimit(account));
+      }
+      assertThat(accounts.stream().mapToLong(pool::usedBytes).sum())
+          .isLessThanOrEqualTo(plan.poolBytes());
+    }
+    open.forEach(Reservation::close);
+    assertThat(accounts).allMatch(account -> pool.usedBytes(account) == 0);
+    assertThat(accounts).allMatch(account -> pool.largestCaller(account).isEmpty());
+  }
+}
