@@ -37,7 +37,7 @@ public final class TestConnection implements AutoCloseable {
     HttpConnection connection =
         new HttpConnection(
             port, new RequestAuthenticator(gate, Set.of("proxy"), "proxy", channel), channel);
-    channel.pipeline().addLast(connection);
+    channel.pipeline().addFirst(connection.memory).addLast(connection);
     connection.channelActive(channel.pipeline().lastContext());
   }
 

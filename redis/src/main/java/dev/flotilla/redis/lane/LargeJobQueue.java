@@ -24,7 +24,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class LargeJobQueue {
 
-  private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   /**
@@ -76,7 +75,8 @@ final class LargeJobQueue {
       long inputBytes = next.job.source.largeInputBytes;
       JobReservation memory =
           new JobReservation(pool, Account.LARGE, Math.min(inputBytes, next.job.heapBytes()));
-      if (next.turn == null || tryReserveAll(next, next.turn, memory)) {
+      if (next.turn == null
+          || memory.tryCoverAll(next.turn, inputBytes, context.nanoTime() - next.sinceNanos)) {
         queue.remove(next);
         next.job.largeMemory = memory;
         run(next);
@@ -86,22 +86,6 @@ final class LargeJobQueue {
     if (isActive) {
       context.schedule(POLL_NANOS, this::runNext);
     }
-  }
-
-  /** Reserves the limit of a job, or what there is after the longest wait. */
-  private boolean tryReserveAll(QueuedJob waiting, TurnQueue.Turn turn, JobReservation memory) {
-    // A connection with large input has the turn already, and keeps it until the reply.
-    boolean hasTurn = waiting.job.source.largeInputBytes > 0 || turn.request();
-    turn.recordProgress();
-    long maxBytes = pool.plan().commandBytes();
-    long bytes = Math.min(maxBytes, memory.coverableBytes());
-    if ((!hasTurn || bytes < maxBytes)
-        && context.nanoTime() - waiting.sinceNanos < MAX_WAIT_NANOS) {
-      return false;
-    }
-    var _ = memory.tryCover(bytes);
-    turn.close();
-    return true;
   }
 
   private void run(QueuedJob next) {

@@ -2,6 +2,8 @@ package dev.flotilla.redis.memory;
 
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.TurnQueue;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -11,6 +13,11 @@ import org.jspecify.annotations.Nullable;
 public final class JobReservation implements AutoCloseable {
   /** The unit of a reservation. The first unit is free, so that small commands take no lock. */
   private static final long STEP_BYTES = 64 << 10;
+
+  /** How long a large job waits for the memory of requests that are about to be answered. */
+  private static final long REQUESTS_WAIT_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  private static final long MAX_WAIT_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   private final MemoryPool pool;
   private final Account account;
@@ -47,9 +54,28 @@ public final class JobReservation implements AutoCloseable {
     return fits;
   }
 
-  /** Returns the largest use that can be covered now. */
-  public long coverableBytes() {
-    return freeBytes + reserved().bytes() + (Math.max(0, reserved().available()) & -STEP_BYTES);
+  /**
+   * Reserves all that a large job may use, once it has the turn. Requests that wait for the same
+   * turn may hold some of that, so the job takes what there is when nobody else will release any.
+   *
+   * @param inputBytes the large input of the job's connection, which then has the turn already
+   * @return false if the job must wait and try again
+   */
+  public boolean tryCoverAll(TurnQueue.Turn turn, long inputBytes, long waitedNanos) {
+    boolean hasTurn = inputBytes > 0 || turn.request();
+    turn.recordProgress();
+    long maxBytes = pool.plan().commandBytes();
+    long bytes =
+        Math.min(maxBytes, freeBytes + (Math.max(0, reserved().available()) & -STEP_BYTES));
+    boolean isAllThereIs =
+        waitedNanos >= REQUESTS_WAIT_NANOS
+            && pool.usedBytes(Account.LARGE) + pool.usedBytes(Account.COMMANDS) <= inputBytes;
+    if (!(hasTurn && (bytes == maxBytes || isAllThereIs)) && waitedNanos < MAX_WAIT_NANOS) {
+      return false;
+    }
+    var _ = tryCover(bytes);
+    turn.close();
+    return true;
   }
 
   /** Whether the pool has ever refused to grow this reservation. */

@@ -1,0 +1,305 @@
+package dev.flotilla.simulation.memory;
+
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.Holdings;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.MemoryPool.Reservation;
+import dev.flotilla.memory.TurnQueue;
+import dev.flotilla.redis.memory.ConnectionMemory;
+import dev.flotilla.redis.memory.JobReservation;
+import dev.flotilla.redis.resp.InputLimits;
+import dev.flotilla.simulation.world.Timeline;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/**
+ * Clients that compete for a balancer's memory in simulated time. The pool and the rules for
+ * waiting are the real ones, but no wait has a timeout, so a deadlock stays one. Commands and
+ * replies are only sizes, which lets them be as large as the limits permit.
+ */
+final class CrowdedPool {
+  private static final int CLIENTS = 60;
+  private static final int CALLERS = 6;
+  private static final int COMMANDS = 3;
+  private static final long STEP_NANOS = 10_000_000;
+
+  /** The steps in which a command arrives, a job grows, or a reply is read. */
+  private static final int STEPS = 16;
+
+  /** Below the minute after which a large job stops waiting. */
+  private static final long MAX_JOB_WAIT_NANOS = 59_000_000_000L;
+
+  final MemoryPool pool;
+  int unfinishedClients;
+  int waitsForInput;
+  int repeatedReads;
+  int repeatedJobs;
+  long peakBytes;
+
+  private final Timeline timeline = new Timeline();
+  private final SplittableRandom random;
+  private final ConnectionMemory.Queues queues;
+  private final boolean takesTurns;
+  private final Deque<Client> jobs = new ArrayDeque<>();
+  private boolean isJobRunning;
+
+  /**
+   * Creates a run.
+   *
+   * @param takesTurns false lets a partly received command wait only for its caller's share
+   */
+  CrowdedPool(MemoryPlan plan, long seed, boolean takesTurns) {
+    this.pool = new MemoryPool(plan);
+    this.queues = new ConnectionMemory.Queues(pool);
+    this.random = new SplittableRandom(seed);
+    this.takesTurns = takesTurns;
+  }
+
+  /** Runs until all clients have finished, or until the given time. */
+  CrowdedPool run(long nanos) {
+    for (int i = 0; i < CLIENTS; i++) {
+      unfinishedClients++;
+      new Client("caller " + random.nextInt(CALLERS)).nextCommand();
+    }
+    while (unfinishedClients > 0 && timeline.step(nanos)) {
+      peakBytes = Math.max(peakBytes, usedBytes());
+    }
+    return this;
+  }
+
+  long usedBytes() {
+    return Stream.of(Account.values()).mapToLong(pool::usedBytes).sum();
+  }
+
+  /** Returns a size of which every order of magnitude is as likely, and the limit likelier. */
+  private long sizeUpTo(long limit) {
+    return random.nextInt(8) == 0
+        ? limit
+        : (long) Math.exp(random.nextDouble(7, Math.log((double) limit)));
+  }
+
+  /** Starts the first job that can run, as the queue of large jobs does. */
+  private void startJob() {
+    for (Client next : jobs) {
+      if (!isJobRunning && next.tryStartJob()) {
+        isJobRunning = true;
+        jobs.remove(next);
+        return;
+      }
+    }
+  }
+
+  private final class Client implements ConnectionMemory.Connection {
+    private final Holdings holdings = new Holdings();
+    private final Reservation share;
+    private final ConnectionMemory memory;
+    private final TurnQueue.Turn jobTurn = pool.largeTurns().newTurn();
+    private int commandsLeft = COMMANDS;
+    private long inputSize;
+    private long jobSize;
+    private long replySize;
+    private long received;
+    private long unread;
+    private long largeInputBytes;
+    private boolean isRepeatedJob;
+    private long queuedNanos;
+    private boolean isGone;
+
+    Client(String caller) {
+      share = holdings.add(pool.open(Account.REQUESTS, caller));
+      memory = new ConnectionMemory(queues, holdings, this);
+    }
+
+    private void later(Runnable step) {
+      timeline.after(
+          random.nextLong(2 * STEP_NANOS),
+          () -> {
+            if (!isGone) {
+              step.run();
+            }
+          });
+    }
+
+    void nextCommand() {
+      if (commandsLeft-- == 0) {
+        leave();
+        return;
+      }
+      long limit = pool.plan().commandBytes();
+      boolean isRead = random.nextBoolean();
+      inputSize = isRead ? 100 : sizeUpTo(InputLimits.forJobMemory(limit).maxBytes() - (64 << 10));
+      replySize = isRead ? sizeUpTo(limit / 2) : 100;
+      jobSize = Math.max(Math.max(inputSize, replySize), sizeUpTo(limit));
+      later(
+          random.nextInt(8) == 0
+              ? () -> readRange(sizeUpTo(pool.plan().rangeBytes()))
+              : this::receive);
+    }
+
+    private void leave() {
+      isGone = true;
+      unfinishedClients--;
+      holdings.close();
+    }
+
+    private void receive() {
+      if (random.nextInt(2_000) == 0 && takesTurns) {
+        leave();
+      } else if (!(takesTurns ? memory.mayReceive() : memory.tryReserve())) {
+        waitsForInput++;
+        memory.updateReservation();
+        later(this::receive);
+      } else if (received < inputSize) {
+        // The first steps are small, as the reads of a socket are.
+        long step = Math.clamp(received / 4, 16 << 10, 1 << 20);
+        received = Math.min(inputSize, received + step);
+        memory.updateReservation();
+        later(this::receive);
+      } else {
+        submit();
+      }
+    }
+
+    private void submit() {
+      memory.queuedBytes = inputSize;
+      received = 0;
+      memory.updateReservation();
+      isRepeatedJob = false;
+      enqueueJob();
+    }
+
+    private void enqueueJob() {
+      queuedNanos = timeline.nowNanos();
+      jobs.add(this);
+      pollJobs();
+    }
+
+    private void pollJobs() {
+      startJob();
+      if (jobs.contains(this)) {
+        later(this::pollJobs);
+      }
+    }
+
+    boolean tryStartJob() {
+      JobReservation job = new JobReservation(pool, Account.LARGE, largeInputBytes);
+      long waitedNanos = Math.min(timeline.nowNanos() - queuedNanos, MAX_JOB_WAIT_NANOS);
+      if (isRepeatedJob && !job.tryCoverAll(jobTurn, largeInputBytes, waitedNanos)) {
+        return false;
+      }
+      later(() -> compute(job, 1));
+      return true;
+    }
+
+    private void compute(JobReservation job, int step) {
+      boolean fits = job.tryCover(jobSize * step / STEPS);
+      if (fits && step < STEPS) {
+        later(() -> compute(job, step + 1));
+        return;
+      }
+      job.close();
+      isJobRunning = false;
+      if (fits || isRepeatedJob) {
+        reply(fits ? replySize : 100);
+      } else {
+        repeatedJobs++;
+        isRepeatedJob = true;
+        enqueueJob();
+      }
+    }
+
+    private void reply(long bytes) {
+      memory.queuedBytes = 0;
+      unread = bytes;
+      boolean isKept = bytes <= 16 << 10 || memory.tryKeepReply(bytes, /* isRetryable= */ true);
+      memory.endReadRetry();
+      unread = isKept ? bytes : 0;
+      memory.updateReservation();
+      repeatedReads += isKept ? 0 : 1;
+      later(isKept ? () -> readReply(STEPS) : this::repeatRead);
+    }
+
+    private void repeatRead() {
+      if (memory.mayRetryRead()) {
+        submit();
+      } else {
+        later(this::repeatRead);
+      }
+    }
+
+    private void readReply(int stepsLeft) {
+      if (stepsLeft > 0) {
+        later(() -> readReply(stepsLeft - 1));
+        return;
+      }
+      unread = 0;
+      memory.updateReservation();
+      nextCommand();
+    }
+
+    /** Reads an etcd range, which takes the same turn as a large command. */
+    private void readRange(long bytes) {
+      Reservation range = pool.open(Account.LARGE);
+      TurnQueue.Turn turn = pool.largeTurns().newTurn();
+      var _ = turn.await().thenRun(() -> later(() -> growRange(range, turn, bytes, STEPS)));
+    }
+
+    private void growRange(Reservation range, TurnQueue.Turn turn, long bytes, int pagesLeft) {
+      if (pagesLeft > 0) {
+        var _ =
+            range
+                .add(bytes / STEPS)
+                .thenRun(() -> later(() -> growRange(range, turn, bytes, pagesLeft - 1)));
+        return;
+      }
+      turn.close();
+      later(() -> {
+        range.close();
+        nextCommand();
+      });
+    }
+
+    @Override
+    public long backlogBytes() {
+      return 0;
+    }
+
+    @Override
+    public long commandBytes() {
+      return received;
+    }
+
+    @Override
+    public long retainedBytes() {
+      return 0;
+    }
+
+    @Override
+    public long replyBytes() {
+      return unread;
+    }
+
+    @Override
+    public Reservation share() {
+      return share;
+    }
+
+    @Override
+    public void onReserved(long largeBytes, long smallBytes) {
+      largeInputBytes = largeBytes;
+    }
+
+    @Override
+    public void evict() {
+      throw new AssertionError("a client that reads its replies was closed");
+    }
+
+    @Override
+    public boolean isNoEvict() {
+      return false;
+    }
+  }
+}
