@@ -175,7 +175,9 @@ public final class MemoryPool {
       List<Runnable> effects = new ArrayList<>(0);
       synchronized (MemoryPool.this) {
         long more = Math.max(-bytes, isTotal ? amount - bytes : amount);
-        if (closed || (more > 0 && available() - more < headroom)) {
+        // Adding nothing fails while the limits are exceeded, which lets a caller wait until they
+        // are not.
+        if (closed || (more >= 0 && available() - more < headroom)) {
           return false;
         }
         book(more);

@@ -58,7 +58,9 @@ public final class EventStream {
   public void onReady(Runnable action) {
     body.onReady(() -> {
       awaitsMemory.set(false);
-      action.run();
+      if (!body.isClosed()) {
+        action.run();
+      }
     });
   }
 

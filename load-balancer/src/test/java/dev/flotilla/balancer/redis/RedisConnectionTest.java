@@ -215,7 +215,7 @@ final class RedisConnectionTest {
   void aReadWhoseReplyFindsNoMemoryWaitsOrIsRefusedAndClosesNobody() throws IOException {
     port.large = ByteString.copyFrom(new byte[12 << 20]);
     try (Permit _ = fillTheGate()) {
-      List<RespSocket> unread = List.of(narrow(), narrow(), narrow());
+      List<RespSocket> unread = List.of(narrow(), narrow(), narrow(), narrow());
       for (RespSocket client : unread) {
         client.write("get large\r\n");
         await(() -> client.socket().getInputStream().available() > 0);
@@ -225,7 +225,7 @@ final class RedisConnectionTest {
           .isEqualTo("-TRYAGAIN the balancer has no memory for the reply");
       RespSocket alone = narrow().write("get large\r\n");
       await(() -> !port.port().clients().memoryQueues.readRetries().isUnused());
-      for (RespSocket client : List.of(unread.getLast(), alone, unread.getFirst())) {
+      for (RespSocket client : List.of(unread.getLast(), alone, unread.get(1), unread.get(2))) {
         assertThat(client.read().length()).isGreaterThan(12 << 20);
       }
       assertThat(port.dropped("memory")).isZero();

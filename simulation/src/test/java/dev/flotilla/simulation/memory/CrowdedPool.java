@@ -26,8 +26,10 @@ final class CrowdedPool {
   private static final int COMMANDS = 3;
   private static final long STEP_NANOS = 10_000_000;
 
-  /** The steps in which a command arrives, a job grows, or a reply is read. */
+  /** The steps in which a job or a range grows. */
   private static final int STEPS = 16;
+
+  private static final int MAX_READING_STEPS = 500;
 
   /** Below the minute after which a large job stops waiting. */
   private static final long MAX_JOB_WAIT_NANOS = 59_000_000_000L;
@@ -219,7 +221,7 @@ final class CrowdedPool {
       unread = isKept ? bytes : 0;
       memory.updateReservation();
       repeatedReads += isKept ? 0 : 1;
-      later(isKept ? () -> readReply(STEPS) : this::repeatRead);
+      later(isKept ? () -> readReply(random.nextInt(MAX_READING_STEPS)) : this::repeatRead);
     }
 
     private void repeatRead() {

@@ -34,10 +34,9 @@ final class MemoryWaitTest {
       assertThat(run.usedBytes()).as(seed).isZero();
       assertThat(run.pool.largeTurns().isUnused()).as(seed).isTrue();
     }
-    assertThat(runs)
-        .anyMatch(run -> run.waitsForInput > 0)
-        .anyMatch(run -> run.repeatedJobs > 0)
-        .anyMatch(run -> run.repeatedReads > 0);
+    assertThat(runs).as("input waits").anyMatch(run -> run.waitsForInput > 0);
+    assertThat(runs).as("a job runs again").anyMatch(run -> run.repeatedJobs > 0);
+    assertThat(runs).as("a read runs again").anyMatch(run -> run.repeatedReads > 0);
   }
 
   @Test
