@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.etcd.MethodTable.UnaryHandler;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.net.ReplyBudget;
 import dev.flotilla.proto.etcd.v3.CampaignRequest;
 import dev.flotilla.proto.etcd.v3.CampaignResponse;
 import dev.flotilla.proto.etcd.v3.ElectionGrpc;
@@ -23,6 +24,8 @@ import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.grpc.stub.StreamObserver;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * etcd's Lock and Election services. An election is a lock whose key holds the leader's value. A
@@ -48,7 +51,7 @@ final class EtcdLocks {
    * Registers the gRPC methods. A unary handler returns a future of its response, whereas the other
    * handlers send their responses to the client's {@link StreamObserver}.
    */
-  void addTo(MethodTable methods) {
+  void addTo(MethodTable methods, Supplier<ReplyBudget.@Nullable Account> replyMemory) {
     methods.addLockMethod(LockGrpc.getLockMethod(), this::lock);
     methods.addUnary(LockGrpc.getUnlockMethod(), withLockErrors(this::unlock));
     methods.addLockMethod(ElectionGrpc.getCampaignMethod(), this::campaign);
@@ -57,7 +60,8 @@ final class EtcdLocks {
     methods.addUnary(ElectionGrpc.getLeaderMethod(), withLockErrors(this::leader));
     methods.addObserverBased(
         ElectionGrpc.getObserveMethod(),
-        (request, client) -> new LeaderObserver(queues.calls, request.getName(), client));
+        (request, client) ->
+            new LeaderObserver(queues.calls, request.getName(), client, replyMemory.get()));
   }
 
   /**

@@ -13,16 +13,15 @@ import dev.flotilla.net.ReplyBudget;
 import dev.flotilla.proto.etcd.v3.MaintenanceGrpc;
 import dev.flotilla.proto.etcd.v3.StatusResponse;
 import dev.flotilla.proto.etcd.v3.WatchGrpc;
-import dev.flotilla.proto.etcd.v3.WatchResponse;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import io.grpc.Attributes;
 import io.grpc.ServerServiceDefinition;
-import io.grpc.stub.StreamObserver;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Assembles etcd's gRPC services on top of one Raft group that stores ordered, multi-version keys.
@@ -89,9 +88,11 @@ public final class EtcdServices implements AutoCloseable {
     EtcdKv kv = new EtcdKv(store, openCalls.eventFeed, host, reclaimer);
     kv.addTo(methods);
     this.fastPathMethods = kv.fastPathMethods(recorder);
-    methods.addBidiStreaming(WatchGrpc.getWatchMethod(), client -> watch(client, network));
+    methods.addBidiStreaming(
+        WatchGrpc.getWatchMethod(),
+        client -> new WatchStream(openCalls, EtcdCall.current(), client, replyMemory(network)));
     new EtcdLease(openCalls).addTo(methods);
-    new EtcdLocks(lockQueues).addTo(methods);
+    new EtcdLocks(lockQueues).addTo(methods, () -> replyMemory(network));
     cluster.addTo(methods);
     maintenance.addTo(methods);
     methods.addObserverBased(
@@ -101,15 +102,13 @@ public final class EtcdServices implements AutoCloseable {
     this.definitions = methods.definitions();
   }
 
-  private WatchStream watch(StreamObserver<WatchResponse> client, Network network) {
+  /** Opens the account of the current stream's unread messages; see {@link StreamMemory}. */
+  private static ReplyBudget.@Nullable Account replyMemory(Network network) {
     if (AdmissionInterceptor.IN_JSON.get()) {
-      return new WatchStream(openCalls, EtcdCall.current(), client, null);
+      return null;
     }
     Attributes connection = CallAttributes.current();
-    // Accounts for the responses that the client has not read. If memory runs short, a stalled
-    // client is disconnected.
-    ReplyBudget.Account replyMemory = network.replies().open(() -> network.disconnect(connection));
-    return new WatchStream(openCalls, EtcdCall.current(), client, replyMemory);
+    return network.replies().open(() -> network.disconnect(connection));
   }
 
   /** Whether a linearizable read of a key succeeds. */

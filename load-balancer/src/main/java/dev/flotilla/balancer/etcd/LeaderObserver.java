@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.watch.Watcher;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.net.ReplyBudget;
 import dev.flotilla.proto.etcd.v3.LeaderResponse;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.proto.mvcc.v1.KeyValue;
@@ -24,17 +25,26 @@ import org.jspecify.annotations.Nullable;
  */
 final class LeaderObserver extends OpenCall<LeaderResponse> {
   private final ByteString name;
+  private final StreamMemory memory;
   private @Nullable Watcher watcher;
 
-  LeaderObserver(OpenCalls calls, ByteString name, StreamObserver<LeaderResponse> observer) {
+  LeaderObserver(
+      OpenCalls calls,
+      ByteString name,
+      StreamObserver<LeaderResponse> observer,
+      ReplyBudget.@Nullable Account replyMemory) {
     super(calls, EtcdCall.current(), observer);
     this.name = name;
-    client.setOnReadyHandler(() ->
-        loop.execute(() -> {
-          if (watcher != null) {
-            feed.resume(watcher);
-          }
-        }));
+    this.memory =
+        new StreamMemory(
+            calls,
+            this,
+            replyMemory,
+            () -> {
+              if (watcher != null) {
+                feed.resume(watcher);
+              }
+            });
     loop.execute(() -> {
       // Registers this stream among the open calls, which a shutdown ends.
       calls.add(this);
@@ -51,11 +61,15 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
     // feed.add() needs the store's current and compacted revisions (its state), because a feed
     // without other watchers starts after that current revision. Read the state first, so that the
     // feed does not start beyond the revision at which the current leader is read.
+    // The read has its own permit, because this call's would keep the memory as long as the stream.
+    EtcdCall read =
+        new EtcdCall(call.permit().sequentialChild(), call.deadline(), call.needsLeader());
     store
         .state(call.options())
         .thenCompose(storeState ->
-            LockQueues.readHolder(store, call, name, revision)
-                .thenAccept(range -> loop.execute(() -> onLeaderRead(range, revision, storeState))))
+            LockQueues.readHolder(store, read, name, revision)
+                .thenAcceptAsync(range -> onLeaderRead(range, revision, storeState), loop))
+        .whenComplete((_, _) -> read.permit().close())
         .exceptionally(error -> {
           loop.execute(() -> recover(EtcdErrors.statusOf(error), revision));
           return null;
@@ -70,7 +84,11 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
     KeyInterval watched = KeyInterval.ofPrefix(LockKeys.prefix(name));
     if (range.getKvsCount() > 0) {
       KeyValue leader = range.getKvs(0);
-      send(leader, range.getHeader().toBuilder().setRevision(readRevision).build());
+      ResponseHeader header = range.getHeader().toBuilder().setRevision(readRevision).build();
+      if (!memory.trySend(leader.getSerializedSize(), () -> send(leader, header))) {
+        loop.retry(() -> readLeader(readRevision));
+        return;
+      }
       watched = KeyInterval.ofKey(leader.getKey());
     }
     watch(watched, range.getKvsCount() > 0, readRevision + 1, storeState);
@@ -88,11 +106,16 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
         new Watcher(interval, false, from) {
           @Override
           protected boolean isReady() {
-            return client.isReady();
+            return memory.isReady();
           }
 
           @Override
           protected boolean onEvents(List<Event> events, long upTo) {
+            long bytes = events.stream().mapToLong(Event::getSerializedSize).sum();
+            return memory.trySend(bytes, () -> deliver(events));
+          }
+
+          private void deliver(List<Event> events) {
             for (Event event : events) {
               long revision = event.getKv().getModRevision();
               if (!hasLeader
@@ -100,11 +123,10 @@ final class LeaderObserver extends OpenCall<LeaderResponse> {
                   || !call.permit().permissions().mayRead(interval)) {
                 stopWatching();
                 readLeader(revision);
-                return true;
+                return;
               }
               send(event.getKv(), store.header(feed.term(), revision));
             }
-            return true;
           }
 
           @Override

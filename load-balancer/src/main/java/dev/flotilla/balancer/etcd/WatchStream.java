@@ -28,19 +28,6 @@ import org.jspecify.annotations.Nullable;
  * permissions and memory quota.
  */
 final class WatchStream extends OpenCall<WatchResponse> implements StreamObserver<WatchRequest> {
-  /** Messages up to this size need no memory reservation; flow control limits their number. */
-  private static final int SMALL_BYTES = 16 << 10;
-
-  /**
-   * gRPC buffers 32 KiB for each stream without a reservation. Streams beyond this number get a
-   * buffer of only {@link #CROWDED_BUFFER_BYTES}, so that all fit into the direct memory.
-   */
-  private static final int MAX_UNCROWDED_CALLS = 256;
-
-  private static final int CROWDED_BUFFER_BYTES = 1 << 10;
-
-  /** Caps the reservation per message, because a larger one might never be granted. */
-  private static final int MAX_RESERVED_BYTES = 4 << 20;
 
   /** Estimated memory per watch, excluding its keys. */
   private static final int WATCH_BYTES = 256;
@@ -62,11 +49,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
   /** Interval of progress notifications for an idle watch that requested them. */
   private static final long PROGRESS_NANOS = 600_000_000_000L;
 
-  /** The memory of gRPC's copies of large messages, or null for JSON, which shares its buffers. */
-  private final ReplyBudget.@Nullable Account replyMemory;
-
-  /** The size up to which a message needs no reservation. */
-  private final int smallBytes;
+  private final StreamMemory memory;
 
   private final Map<Long, Watch> watches = new HashMap<>();
   private final Runnable progressCheck = this::checkProgress;
@@ -74,12 +57,6 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
   /** Whether reading the next request is deferred until the client is ready. */
   private boolean requestDeferred;
-
-  /** Bytes reserved for large messages that the client has not read yet. */
-  private int unreadBytes;
-
-  /** Whether the process-wide budget for unread messages is exhausted. */
-  private boolean budgetExhausted;
 
   /** The revision that all watches must reach before the pending progress request is answered. */
   private long progressRevision;
@@ -97,16 +74,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
       StreamObserver<WatchResponse> observer,
       ReplyBudget.@Nullable Account replyMemory) {
     super(calls, call, observer);
-    this.replyMemory = replyMemory;
-    if (replyMemory != null) {
-      call.permit().holdings().onClose(replyMemory::close);
-    }
-    boolean isCrowded = replyMemory != null && calls.count() >= MAX_UNCROWDED_CALLS;
-    this.smallBytes = isCrowded ? CROWDED_BUFFER_BYTES : SMALL_BYTES;
-    if (isCrowded) {
-      client.setOnReadyThreshold(CROWDED_BUFFER_BYTES);
-    }
-    client.setOnReadyHandler(() -> loop.execute(this::onClientReady));
+    this.memory = new StreamMemory(calls, this, replyMemory, this::onClientReady);
     client.disableAutoRequest();
     client.request(1);
     loop.execute(() -> calls.add(this));
@@ -129,7 +97,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
 
     @Override
     protected boolean isReady() {
-      return client.isReady() && !budgetExhausted;
+      return memory.isReady();
     }
 
     @Override
@@ -148,19 +116,21 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
               : events.stream().filter(this::passesFilters).toList();
       if (!wanted.isEmpty()) {
         WatchResponse response = response(id, upTo).addAllEvents(wanted).build();
-        if (!reserveMemory(response.getSerializedSize())) {
+        if (!memory.trySend(response.getSerializedSize(), () -> send(response))) {
           return false;
         }
         sentRevision = Math.max(sentRevision, upTo);
-        if (request.getFragment() && response.getSerializedSize() > EtcdStore.MAX_REQUEST_BYTES) {
-          sendFragments(response);
-        } else {
-          client.onNext(response);
-        }
-        releaseMemory();
       }
       idle = false;
       return true;
+    }
+
+    private void send(WatchResponse response) {
+      if (request.getFragment() && response.getSerializedSize() > EtcdStore.MAX_REQUEST_BYTES) {
+        sendFragments(response);
+      } else {
+        client.onNext(response);
+      }
     }
 
     boolean isPermitted() {
@@ -367,34 +337,6 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     call.permit().watchMemory().adjust(-bytes(watch.request));
   }
 
-  /**
-   * Reserves memory for a large message, because each watcher of a value gets its own copy. On
-   * failure the stream's watches pause briefly, then read the events again.
-   */
-  private boolean reserveMemory(int bytes) {
-    if (replyMemory == null || bytes <= smallBytes) {
-      return true;
-    }
-    int counted = Math.min(bytes, MAX_RESERVED_BYTES);
-    if (!replyMemory.tryReserve(counted)) {
-      budgetExhausted = true;
-      loop.retry(() -> {
-        budgetExhausted = false;
-        onClientReady();
-      });
-      return false;
-    }
-    unreadBytes += counted;
-    return true;
-  }
-
-  private void releaseMemory() {
-    if (replyMemory != null && unreadBytes > 0 && client.isReady()) {
-      replyMemory.release(unreadBytes);
-      unreadBytes = 0;
-    }
-  }
-
   private void sendFragments(WatchResponse whole) {
     WatchResponse.Builder fragment = whole.toBuilder().clearEvents();
     int bytes = 0;
@@ -488,7 +430,7 @@ final class WatchStream extends OpenCall<WatchResponse> implements StreamObserve
     if (ended) {
       return;
     }
-    releaseMemory();
+
     if (requestDeferred) {
       requestNext();
     }

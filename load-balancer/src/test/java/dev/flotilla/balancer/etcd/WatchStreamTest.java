@@ -7,9 +7,11 @@ import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.lock.LockKeys;
 import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.Network;
@@ -18,6 +20,8 @@ import dev.flotilla.proto.etcd.v3.WatchCreateRequest;
 import dev.flotilla.proto.etcd.v3.WatchProgressRequest;
 import dev.flotilla.proto.etcd.v3.WatchRequest;
 import dev.flotilla.proto.etcd.v3.WatchResponse;
+import dev.flotilla.proto.mvcc.v1.Command;
+import dev.flotilla.proto.mvcc.v1.GrantLease;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.grpc.Context;
 import io.grpc.Status;
@@ -81,7 +85,7 @@ final class WatchStreamTest {
     FakeClient<WatchResponse> watcher = watch();
     FakeClient<LeaderResponse> observer = new FakeClient<>();
     AdmissionInterceptor.context(Context.ROOT, TestGates.permit(access), null)
-        .run(() -> new LeaderObserver(calls, KEY, observer));
+        .run(() -> new LeaderObserver(calls, KEY, observer, null));
     world.pass(1_000_000_000L);
     assertThat(watcher.received.getLast().getCanceled()).isFalse();
     assertThat(observer.over).isFalse();
@@ -113,6 +117,52 @@ final class WatchStreamTest {
       world.pass(100_000_000L);
     }
     assertThat(clients).allMatch(client -> client.received.size() == 2);
+    assertThat(network.replies().heldBytes()).isZero();
+  }
+
+  @Test
+  void observersOfALargeLeaderTakeTurnsAndKeepNoMemory() {
+    store
+        .execute(
+            Command.newBuilder()
+                .setGrantLease(GrantLease.newBuilder().setId(1).setTtlSeconds(3_600))
+                .build(),
+            CallOptions.DEFAULT)
+        .join();
+    Runnable proclaim =
+        () ->
+            store
+                .execute(
+                    TxnRequest.newBuilder()
+                        .addSuccess(
+                            LockKeys.put(
+                                LockKeys.key(KEY, 1), ByteString.copyFrom(new byte[MEGABYTE]), 1))
+                        .build(),
+                    CallOptions.DEFAULT)
+                .join();
+    proclaim.run();
+    Permit caller = TestGates.permit(access);
+    List<FakeClient<LeaderResponse>> observers = new ArrayList<>();
+    for (int i = 0; i < 12; i++) {
+      FakeClient<LeaderResponse> observer = new FakeClient<>();
+      observers.add(observer);
+      AdmissionInterceptor.context(Context.ROOT, caller.sequentialChild(), null)
+          .run(() ->
+              new LeaderObserver(calls, KEY, observer, network.replies().open(observer::hangUp)));
+      world.run();
+    }
+    assertThat(observers).allMatch(observer -> observer.received.size() == 1);
+    assertThat(caller.pool().usedBytes(Account.REQUESTS)).isZero();
+
+    observers.forEach(observer -> observer.reads = false);
+    proclaim.run();
+    world.run();
+    assertThat(observers.stream().filter(observer -> observer.received.size() == 2)).hasSize(7);
+    for (int i = 0; i < 3; i++) {
+      observers.forEach(FakeClient::read);
+      world.pass(100_000_000L);
+    }
+    assertThat(observers).allMatch(observer -> observer.received.size() == 2);
     assertThat(network.replies().heldBytes()).isZero();
   }
 
