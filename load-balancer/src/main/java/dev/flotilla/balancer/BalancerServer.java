@@ -13,6 +13,7 @@ import dev.flotilla.balancer.cache.CacheMetrics;
 import dev.flotilla.balancer.etcd.BalancerList;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.etcd.server.EtcdServer;
+import dev.flotilla.balancer.http.HttpConnections;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoadMetrics;
@@ -139,7 +140,10 @@ public final class BalancerServer implements AutoCloseable {
     Network network = options.network();
     if (network == null || options.eventLoops() > 1) {
       network =
-          new Network(options.eventLoops(), options.limits().memory().limit(Account.GRPC) / 2);
+          new Network(
+              options.eventLoops(),
+              (int) Math.min(HttpConnections.MAX_CONNECTIONS, Network.maxDescriptors() / 2),
+              options.limits().memory().limit(Account.GRPC) / 2);
       closers.push(network::close);
     }
     Credentials credentials = options.http().credentials();

@@ -112,12 +112,8 @@ public final class Network implements AutoCloseable {
   public Network(int threads) {
     this(
         threads,
+        defaultMaxConnections(),
         Math.max(MIN_BUFFER_BYTES, Runtime.getRuntime().maxMemory() / BUFFER_HEAP_DIVISOR));
-  }
-
-  /** Creates a network with the default limit on connections, and the given one on buffers. */
-  public Network(int threads, long maxBufferBytes) {
-    this(threads, defaultMaxConnections(), maxBufferBytes);
   }
 
   /**
@@ -192,11 +188,14 @@ public final class Network implements AutoCloseable {
   }
 
   private static int defaultMaxConnections() {
-    long descriptors =
-        ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
-            ? system.getMaxFileDescriptorCount()
-            : Integer.MAX_VALUE;
-    return (int) Math.clamp(descriptors / 4, MIN_CONNECTIONS, MAX_CONNECTIONS);
+    return (int) Math.clamp(maxDescriptors() / 4, MIN_CONNECTIONS, MAX_CONNECTIONS);
+  }
+
+  /** Returns how many files and sockets this process may open. */
+  public static long maxDescriptors() {
+    return ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean system
+        ? system.getMaxFileDescriptorCount()
+        : Integer.MAX_VALUE;
   }
 
   private ServerChannel newServerChannel() {

@@ -11,7 +11,10 @@ import java.util.function.BooleanSupplier;
  * replies, and the output that its socket has not accepted. Confined to its event loop.
  */
 public final class ConnectionBuffers {
-  /** The estimated heap of an idle connection, and the unit in which buffers are counted. */
+  /** The estimated heap of an idle connection of HTTP/1.1 or Redis. */
+  public static final int IDLE_BYTES = 4 << 10;
+
+  /** The unit in which buffers are counted. */
   private static final int STEP_BYTES = 4 << 10;
 
   /** So many idle connections are part of {@link dev.flotilla.memory.MemoryPlan#FIXED_BYTES}. */
@@ -33,9 +36,13 @@ public final class ConnectionBuffers {
    * @param isLastResort whether all other connections are closed first
    */
   public ConnectionBuffers(
-      AdmissionControl admission, Holdings holdings, Runnable evict, BooleanSupplier isLastResort) {
+      AdmissionControl admission,
+      Holdings holdings,
+      int idleBytes,
+      Runnable evict,
+      BooleanSupplier isLastResort) {
     this.pool = admission.memory;
-    this.idleBytes = admission.connections.incrementAndGet() > FREE_CONNECTIONS ? STEP_BYTES : 0;
+    this.idleBytes = admission.connections.incrementAndGet() > FREE_CONNECTIONS ? idleBytes : 0;
     holdings.onClose(admission.connections::decrementAndGet);
     this.heap = holdings.add(pool.open(Account.CONNECTIONS).evictWith(evict, isLastResort));
     this.socket = holdings.add(pool.open(Account.SOCKETS));

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
 public final class HttpConnections implements AutoCloseable {
   static final int MAX_LINE_BYTES = 16 << 10;
   static final int MAX_HEADER_BYTES = 32 << 10;
-  private static final int MAX_CONNECTIONS = 10_000;
+  public static final int MAX_CONNECTIONS = 10_000;
 
   /** The maximum number of connections from one address, which is a fixed fraction of the total. */
   static final int MAX_CALLER_CONNECTIONS = MAX_CONNECTIONS / AdmissionLimits.CALLER_SHARE;

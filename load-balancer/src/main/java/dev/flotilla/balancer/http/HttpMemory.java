@@ -24,7 +24,9 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   private long unsentBytes;
 
   HttpMemory(AdmissionControl admission, Holdings holdings, Channel channel) {
-    this.buffers = new ConnectionBuffers(admission, holdings, channel::close, () -> false);
+    this.buffers =
+        new ConnectionBuffers(
+            admission, holdings, ConnectionBuffers.IDLE_BYTES, channel::close, () -> false);
   }
 
   @Override

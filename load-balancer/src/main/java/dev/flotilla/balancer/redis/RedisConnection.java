@@ -121,7 +121,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     this.service = service;
     this.quota = holdings.add(new ConnectionQuota(admission, RedisClients.hostOf(channel)));
     ConnectionBuffers buffers =
-        new ConnectionBuffers(admission, holdings, this::evict, this::isNoEvict);
+        new ConnectionBuffers(
+            admission, holdings, ConnectionBuffers.IDLE_BYTES, this::evict, this::isNoEvict);
     this.reader = new CommandReader(clients.inputLimits());
     this.writer = new ReplyWriter(channel, clients, buffers, this::scheduleProcessing);
     this.refusedPipeline =

@@ -9,6 +9,7 @@ import dev.flotilla.memory.TurnQueue;
 import dev.flotilla.redis.memory.ConnectionMemory;
 import dev.flotilla.redis.memory.JobReservation;
 import dev.flotilla.redis.resp.InputLimits;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.simulation.world.Timeline;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -78,7 +79,7 @@ final class CrowdedPool {
 
   /** Returns a size of which every order of magnitude is as likely, and the limit likelier. */
   private long sizeUpTo(long limit) {
-    return random.nextInt(8) == 0
+    return random.nextInt(4) == 0
         ? limit
         : (long) Math.exp(random.nextDouble(7, Math.log((double) limit)));
   }
@@ -106,6 +107,7 @@ final class CrowdedPool {
     private long received;
     private long unread;
     private long largeInputBytes;
+    private boolean isOrdinary;
     private boolean isRepeatedJob;
     private long queuedNanos;
     private boolean isGone;
@@ -133,7 +135,10 @@ final class CrowdedPool {
       long limit = pool.plan().commandBytes();
       boolean isRead = random.nextBoolean();
       inputSize = isRead ? 100 : sizeUpTo(InputLimits.forJobMemory(limit).maxBytes() - (64 << 10));
-      replySize = isRead ? sizeUpTo(limit / 2) : 100;
+      long maxReply = random.nextInt(4) == 0 ? limit / 2 : JobLimits.ORDINARY_ELEMENT_BYTES - 100;
+      replySize = isRead ? sizeUpTo(maxReply) : 100;
+      isOrdinary =
+          inputSize + replySize <= JobLimits.ORDINARY_ELEMENT_BYTES && random.nextInt(4) > 0;
       jobSize = Math.max(Math.max(inputSize, replySize), sizeUpTo(limit));
       later(
           random.nextInt(8) == 0
@@ -170,7 +175,11 @@ final class CrowdedPool {
       received = 0;
       memory.updateReservation();
       isRepeatedJob = false;
-      enqueueJob();
+      if (isOrdinary) {
+        later(() -> reply(replySize));
+      } else {
+        enqueueJob();
+      }
     }
 
     private void enqueueJob() {

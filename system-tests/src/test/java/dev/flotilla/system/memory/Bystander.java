@@ -73,7 +73,8 @@ final class Bystander implements AutoCloseable {
           Port.HTTP,
           value -> new Http(socket.write(Http.put(KEY, value))).body(),
           value ->
-              assertThat(new Http(socket.write(Http.get("/v1/kv/" + KEY))).body()).isEqualTo(value));
+              assertThat(new Http(socket.write(Http.get("/v1/kv/" + KEY))).body())
+                  .isEqualTo(value));
     }
   }
 

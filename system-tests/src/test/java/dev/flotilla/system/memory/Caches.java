@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -33,7 +34,8 @@ final class Caches implements AutoCloseable {
   /** About 100 kB of Lua, which takes about three times that when it is compiled. */
   private static final String LUA =
       IntStream.range(0, 1_500)
-          .mapToObj("if ARGV[1]=='c%1$s' then return redis.call('HGET',KEYS[1],'f%1$s') end\n"::formatted)
+          .mapToObj(
+              "if ARGV[1]=='c%1$s' then return redis.call('HGET',KEYS[1],'f%1$s') end\n"::formatted)
           .collect(Collectors.joining());
 
   private final SizedCluster cluster;
@@ -47,7 +49,10 @@ final class Caches implements AutoCloseable {
         int first = mebibyte * RECORDS_PER_MEBIBYTE;
         socket.write(
             Resp.command(
-                "MSET", first, first + RECORDS_PER_MEBIBYTE, i -> Stream.of("record:" + i, RECORD)));
+                "MSET",
+                first,
+                first + RECORDS_PER_MEBIBYTE,
+                i -> Stream.of("record:" + i, RECORD)));
         Resp.expect(socket, "+OK");
       }
       String push = Resp.command("RPUSH pages", 0, ELEMENTS_PER_MEBIBYTE, _ -> Stream.of(ELEMENT));
@@ -63,6 +68,16 @@ final class Caches implements AutoCloseable {
   }
 
   void fill() throws IOException {
+    try {
+      fillEach();
+    } catch (IOException e) {
+      // The balancer's log explains more than a broken connection does.
+      cluster.assertBalancerSurvived();
+      throw e;
+    }
+  }
+
+  private void fillEach() throws IOException {
     readRecords();
     try (RespSocket socket = cluster.connect(Port.REDIS)) {
       readPages(socket);
@@ -72,6 +87,15 @@ final class Caches implements AutoCloseable {
     String event = Values.letters("event", MEBIBYTE);
     sendEvents(Port.HTTP, Http.get("/v1/kv:watch?key=recent"), Http.put("recent", event));
     sendEvents(Port.ETCD, Http.etcdWatch("recent", 1), Http.etcdPut("recent", event));
+    long cachedBytes =
+        cluster.metrics("flotilla_balancer_memory_account_bytes").entrySet().stream()
+            .filter(account -> account.getKey().contains("_cache"))
+            .mapToLong(Map.Entry::getValue)
+            .sum();
+    // Together they may have a little less than half of the heap.
+    assertThat(cachedBytes)
+        .as("the caches")
+        .isGreaterThan(cluster.heapMebibytes() * 2L * MEBIBYTE / 5);
   }
 
   /** Each event loop has its own cache, and consecutive connections go to different loops. */
@@ -87,15 +111,13 @@ final class Caches implements AutoCloseable {
         }
       }
     }
-    assertThat(cluster.metrics("flotilla_cache_bytes").get("flotilla_cache_bytes"))
-        .as("the record cache")
-        .isGreaterThan((long) cluster.heapMebibytes() * MEBIBYTE / 16);
   }
 
   private static void readPages(RespSocket socket) throws IOException {
     for (int mebibyte = 0; mebibyte < LIST_MEBIBYTES; mebibyte++) {
       int first = mebibyte * ELEMENTS_PER_MEBIBYTE;
-      socket.write(command("LRANGE", "pages", "" + first, "" + (first + ELEMENTS_PER_MEBIBYTE - 1)));
+      socket.write(
+          command("LRANGE", "pages", "" + first, "" + (first + ELEMENTS_PER_MEBIBYTE - 1)));
       Resp.expect(socket, "*" + ELEMENTS_PER_MEBIBYTE + " " + Values.bulk(ELEMENT));
     }
   }
@@ -116,10 +138,12 @@ final class Caches implements AutoCloseable {
   private void trackKeys() throws IOException {
     RespSocket socket = cluster.connect(Port.REDIS);
     staying.add(socket);
-    Resp.expect(socket.write(command("HELLO", "3") + command("CLIENT", "TRACKING", "ON")), "%", "+OK");
+    Resp.expect(
+        socket.write(command("HELLO", "3") + command("CLIENT", "TRACKING", "ON")), "%", "+OK");
     String prefix = Values.letters("tracked", 900);
     for (int first = 0; first < TRACKED_KEYS; first += KEYS_PER_COMMAND) {
-      socket.write(Resp.command("MGET", first, first + KEYS_PER_COMMAND, i -> Stream.of(prefix + i)));
+      socket.write(
+          Resp.command("MGET", first, first + KEYS_PER_COMMAND, i -> Stream.of(prefix + i)));
       Resp.expect(socket, "*" + KEYS_PER_COMMAND);
     }
     keepReading(socket);
@@ -128,7 +152,8 @@ final class Caches implements AutoCloseable {
   private void sendEvents(Port port, String watch, String put) throws IOException {
     RespSocket watcher = cluster.connect(port).write(watch);
     staying.add(watcher);
-    new Http(watcher).expectInStream(port == Port.HTTP ? "event: position" : "\"created\":true", "");
+    new Http(watcher)
+        .expectInStream(port == Port.HTTP ? "event: position" : "\"created\":true", "");
     keepReading(watcher);
     try (RespSocket writer = cluster.connect(port)) {
       for (int i = 0; i < EVENT_MEBIBYTES; i++) {

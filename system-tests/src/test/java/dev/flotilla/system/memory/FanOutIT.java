@@ -86,7 +86,8 @@ final class FanOutIT {
   @Test
   void aLargeValueReachesAllEtcdGrpcWatchers() throws IOException {
     String watch = Grpc.watch("grpc", ETCD_WATCHES);
-    WatchResponse last = WatchResponse.newBuilder().setWatchId(ETCD_WATCHES - 1).setCreated(true).build();
+    WatchResponse last =
+        WatchResponse.newBuilder().setWatchId(ETCD_WATCHES - 1).setCreated(true).build();
     deliver(
         new Subscription(Port.ETCD, watch, Grpc.encode(last), Grpc.SIGN_OF_LIFE),
         RECEIVERS / ETCD_WATCHES,
@@ -119,7 +120,8 @@ final class FanOutIT {
 
   @Test
   void aBurstReachesAllSubscribers() throws IOException {
-    deliverBurst(subscribe("burst"), i -> command("PUBLISH", "burst", "message " + i + MARKER), ":");
+    deliverBurst(
+        subscribe("burst"), i -> command("PUBLISH", "burst", "message " + i + MARKER), ":");
   }
 
   @Test

@@ -100,7 +100,8 @@ final class FullCachesIT {
     int keys = 200_000;
     RespSocket socket = connect(Port.REDIS);
     for (int first = 0; first < keys; first += KEYS_PER_COMMAND) {
-      socket.write(Resp.command("MSET", first, first + KEYS_PER_COMMAND, i -> Stream.of("d" + i, "1")));
+      socket.write(
+          Resp.command("MSET", first, first + KEYS_PER_COMMAND, i -> Stream.of("d" + i, "1")));
       Resp.expect(socket, "+OK");
     }
     caches.fill();
@@ -140,28 +141,14 @@ final class FullCachesIT {
     Resp.expect(socket.write(command("EXEC")), "*" + commands + " +OK".repeat(commands));
   }
 
-  /** The names repeat, because so many distinct keys in use would exceed the command's memory. */
   @Test
-  void aCommandNames500000Keys() throws IOException {
+  void oneCommandWatches500000Keys() throws IOException {
     int keys = 500_000;
     RespSocket socket = connect(Port.REDIS);
     caches.fill();
 
-    socket.write(Resp.command("EXISTS", 0, keys, i -> Stream.of("a" + i % KEYS_PER_COMMAND)));
-
-    assertThat(socket.read()).isEqualTo(":0");
-  }
-
-  @Test
-  void aConnectionWatches500000Keys() throws IOException {
-    int keys = 500_000;
-    RespSocket socket = connect(Port.REDIS);
-    caches.fill();
-
-    for (int first = 0; first < keys; first += KEYS_PER_COMMAND) {
-      socket.write(Resp.command("WATCH", first, first + KEYS_PER_COMMAND, i -> Stream.of("w" + i)));
-      Resp.expect(socket, "+OK");
-    }
+    socket.write(Resp.command("WATCH", 0, keys, i -> Stream.of("w" + i)));
+    Resp.expect(socket, "+OK");
   }
 
   @Test
@@ -199,7 +186,8 @@ final class FullCachesIT {
       for (int batch = 0; batch < batches; batch++) {
         int first = start + batch * KEYS_PER_COMMAND;
         subscriber.write(
-            Resp.command("SUBSCRIBE", first, first + KEYS_PER_COMMAND, i -> Stream.of(name.formatted(i))));
+            Resp.command(
+                "SUBSCRIBE", first, first + KEYS_PER_COMMAND, i -> Stream.of(name.formatted(i))));
         for (int i = 0; i < KEYS_PER_COMMAND; i++) {
           Resp.expect(subscriber, "*3 $9 subscribe");
         }

@@ -23,7 +23,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Set;
 
-/** One call of etcd's gRPC API on a plain socket (RFC 9113), for the same reason as {@link Http}. */
+/**
+ * One call of etcd's gRPC API on a plain socket (RFC 9113), for the same reason as {@link Http}.
+ */
 final class Grpc {
   /** A frame without further effect, which the server's keepalive accepts as a sign of life. */
   static final String SIGN_OF_LIFE = frame(Http2FrameTypes.WINDOW_UPDATE, 0, 0, int32(1));
@@ -67,7 +69,8 @@ final class Grpc {
   static String watch(String key, int watches) {
     WatchCreateRequest.Builder create =
         WatchCreateRequest.newBuilder().setKey(ByteString.copyFromUtf8(key));
-    return call("Watch/Watch", WatchRequest.newBuilder().setCreateRequest(create).build(), watches, 0);
+    return call(
+        "Watch/Watch", WatchRequest.newBuilder().setCreateRequest(create).build(), watches, 0);
   }
 
   private static String call(String method, Message request, int times, int lastFlags) {
@@ -80,7 +83,8 @@ final class Grpc {
             + header("te", "trailers");
     StringBuilder bytes =
         new StringBuilder("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
-            .append(frame(Http2FrameTypes.SETTINGS, 0, 0, INITIAL_WINDOW_SIZE + int32(WINDOW_BYTES)))
+            .append(
+                frame(Http2FrameTypes.SETTINGS, 0, 0, INITIAL_WINDOW_SIZE + int32(WINDOW_BYTES)))
             .append(frame(Http2FrameTypes.SETTINGS, ACK, 0, ""))
             .append(frame(Http2FrameTypes.WINDOW_UPDATE, 0, 0, int32(WINDOW_BYTES)))
             .append(frame(Http2FrameTypes.HEADERS, END_HEADERS, STREAM, head));
@@ -120,7 +124,8 @@ final class Grpc {
       readFrame();
     }
     int end =
-        MESSAGE_PREFIX_BYTES + data.substring(1, MESSAGE_PREFIX_BYTES).asReadOnlyByteBuffer().getInt();
+        MESSAGE_PREFIX_BYTES
+            + data.substring(1, MESSAGE_PREFIX_BYTES).asReadOnlyByteBuffer().getInt();
     while (data.size() < end) {
       readFrame();
     }

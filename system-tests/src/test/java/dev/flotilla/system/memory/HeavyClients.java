@@ -182,7 +182,9 @@ final class HeavyClients implements AutoCloseable {
   }
 
   List<String> kindsWithoutSuccess() {
-    return counts.keySet().stream().filter(kind -> counts.get(kind).succeeded().get() == 0).toList();
+    return counts.keySet().stream()
+        .filter(kind -> counts.get(kind).succeeded().get() == 0)
+        .toList();
   }
 
   /** Returns the wrong values, and the errors that the manual does not permit. */

@@ -57,8 +57,8 @@ final class Http {
   static String exchange(Call.Builder call) {
     ByteString.Output body = ByteString.newOutput();
     try {
-    ExchangeHeader.getDefaultInstance().writeDelimitedTo(body);
-    call.setTimeoutMillis(5_000).build().writeDelimitedTo(body);
+      ExchangeHeader.getDefaultInstance().writeDelimitedTo(body);
+      call.setTimeoutMillis(5_000).build().writeDelimitedTo(body);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

@@ -103,7 +103,8 @@ final class MixedLoad {
   private static void startRedisReceivers(HeavyClients clients) {
     redis(clients, "PUBLISH", 1, command("PUBLISH", "news", MESSAGE), ":");
     String message = "*3 $7 message $4 news " + bulk(MESSAGE);
-    redis(clients, "SUBSCRIBE", RECEIVERS, command("SUBSCRIBE", "news"), "*3 $9 subscribe", message);
+    redis(
+        clients, "SUBSCRIBE", RECEIVERS, command("SUBSCRIBE", "news"), "*3 $9 subscribe", message);
 
     redis(clients, "SET of a tracked key", 1, command("SET", "tracked:key", JOB), "+OK");
     String resp3 = command("HELLO", "3");
@@ -183,7 +184,8 @@ final class MixedLoad {
     clients.start(
         "etcd JSON put", 1, Port.ETCD, Http.etcdPut("watched", ETCD_VALUE), MixedLoad::readBody);
     String range =
-        "{\"key\":\"%s\",\"range_end\":\"%s\"}".formatted(base64("range/few/"), base64("range/few0"));
+        "{\"key\":\"%s\",\"range_end\":\"%s\"}"
+            .formatted(base64("range/few/"), base64("range/few0"));
     clients.start(
         "etcd JSON range",
         1,
@@ -207,9 +209,11 @@ final class MixedLoad {
   private static void startJava(HeavyClients clients, FlotillaClient java) {
     clients.start("Java put", () -> java.put("java", EVENT));
     clients.start(
-        "Java get", () -> assertIntact(java.get("redis/0/large").orElseThrow().text(), LARGE_VALUE));
+        "Java get",
+        () -> assertIntact(java.get("redis/0/large").orElseThrow().text(), LARGE_VALUE));
     clients.start(
-        "Java keyspace list", () -> assertThat(java.keyspace().list("range/few/")).hasSize(FEW_ETCD_KEYS));
+        "Java keyspace list",
+        () -> assertThat(java.keyspace().list("range/few/")).hasSize(FEW_ETCD_KEYS));
     clients.start(
         "Java protocol get",
         1,

@@ -170,8 +170,7 @@ final class SizedCluster extends ProcessCluster {
 
   /** Nothing restarts the balancer during a test, so a live one is the original process. */
   void assertBalancerSurvived() {
-    assertThat(loggedErrors()).as("errors in the balancer's output and log")
-        .isEmpty();
+    assertThat(loggedErrors()).as("errors in the balancer's output and log").isEmpty();
     assertThat(balancer().isAlive()).as("the balancer is alive").isTrue();
     assertThat(peakResidentMebibytes()).as("peak RSS in MiB").isLessThan(mebibytes);
   }

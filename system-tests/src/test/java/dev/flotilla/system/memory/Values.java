@@ -35,11 +35,14 @@ final class Values {
   /** Compares values that are too long to print. */
   static void assertIntact(String actual, String expected) {
     if (!actual.equals(expected)) {
-      throw new AssertionError("expected " + abbreviate(expected) + ", but got " + abbreviate(actual));
+      throw new AssertionError(
+          "expected " + abbreviate(expected) + ", but got " + abbreviate(actual));
     }
   }
 
   static String abbreviate(String text) {
-    return text.length() <= SHOWN_CHARS ? text : text.substring(0, SHOWN_CHARS) + "... (" + text.length() + ")";
+    return text.length() <= SHOWN_CHARS
+        ? text
+        : text.substring(0, SHOWN_CHARS) + "... (" + text.length() + ")";
   }
 }

@@ -1,12 +1,14 @@
 package dev.flotilla.balancer.etcd.server;
 
 import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.ConnectionBuffers;
 import dev.flotilla.balancer.etcd.AdmissionInterceptor;
 import dev.flotilla.balancer.etcd.EtcdServices;
 import dev.flotilla.balancer.http.HttpConnections;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.http.Routes;
 import dev.flotilla.balancer.http.Routes.Route;
+import dev.flotilla.memory.Holdings;
 import dev.flotilla.net.Network;
 import dev.flotilla.tls.Credentials;
 import io.grpc.Codec;
@@ -15,6 +17,7 @@ import io.grpc.Server;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.netty.NettyServerBuilder;
 import io.micrometer.core.instrument.MeterRegistry;
+import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
 import java.net.InetSocketAddress;
@@ -55,6 +58,9 @@ public final class EtcdServer implements AutoCloseable {
    */
   private static final int PING_SECONDS = 30;
 
+  /** The estimated heap of an idle HTTP/2 connection. */
+  private static final int CONNECTION_BYTES = 12 << 10;
+
   private final Server grpc;
   private final HttpConnections http;
   private final Duration drainTimeout;
@@ -94,7 +100,10 @@ public final class EtcdServer implements AutoCloseable {
     FastPathHeaders.Reader headerReader =
         new FastPathHeaders.Reader(etcd.fastPathMethods(), admission.access());
     ProtocolDetector.FrameListener fastPath =
-        (grpc, channel) -> GrpcFastPath.install(grpc, channel, headerReader, interceptor);
+        (grpc, channel) -> {
+          countMemory(channel, admission);
+          return GrpcFastPath.install(grpc, channel, headerReader, interceptor);
+        };
     NettyServerBuilder builder =
         network
             .serverBuilder(new InetSocketAddress(options.host(), options.port()))
@@ -118,6 +127,13 @@ public final class EtcdServer implements AutoCloseable {
       http.close();
       throw e;
     }
+  }
+
+  private static void countMemory(Channel channel, AdmissionControl admission) {
+    Holdings holdings = new Holdings();
+    channel.closeFuture().addListener(_ -> holdings.close());
+    var _ =
+        new ConnectionBuffers(admission, holdings, CONNECTION_BYTES, channel::close, () -> false);
   }
 
   public int port() {
