@@ -179,7 +179,7 @@ final class BatchProcessor {
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
     BatchReader reader =
         new BatchReader(context, batch, this::runOnLoop, needsSnapshot, speculates);
-    batch.releaseMemory();
+    batch.memory.release();
     needsSnapshot = false;
     if (lastReads != null) {
       reader.reads.requestAllOf(lastReads);
@@ -207,7 +207,7 @@ final class BatchProcessor {
       case BatchReader.Progress.PENDING_WRITER -> yieldTo(RetryCause.PENDING_WRITER);
       case BatchReader.Progress.PROBES_MISSED -> endProbes();
       case BatchReader.Progress.NO_MEMORY -> {
-        batch.releaseMemory();
+        batch.memory.release();
         lastReads = null;
         retry(RetryCause.OVERLOAD, 0, "the balancer has no memory for the values");
       }

@@ -183,7 +183,7 @@ final class BatchReader {
     DatabaseListing.Query query = reads.nextListing();
     if (reads.bytes() > ReadSet.MAX_BYTES) {
       next.accept(TOO_MANY_BYTES);
-    } else if (!batch.readMemory.tryCover(reads.bytes())) {
+    } else if (!batch.memory.tryCover(reads.bytes())) {
       next.accept(Progress.NO_MEMORY);
     } else if (!reads.hasPendingKeys() && query == null) {
       next.accept(Progress.COMPLETE);
@@ -199,8 +199,7 @@ final class BatchReader {
   /** Fetches a listing of keys, as SCAN and KEYS need. */
   private void list(DatabaseListing.Query query, Consumer<Outcome> next) {
     LoopFutures.thenAccept(
-        context.listing.list(
-            query, listBytes -> batch.readMemory.tryCover(reads.bytes() + listBytes)),
+        context.listing.list(query, listBytes -> batch.memory.tryCover(reads.bytes() + listBytes)),
         stepExecutor,
         result -> {
           Failed failure = result.transientFailure();

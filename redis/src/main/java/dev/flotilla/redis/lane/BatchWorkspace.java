@@ -3,8 +3,7 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.proto.size.KeyBytes;
-import dev.flotilla.redis.memory.LargeJobMemory;
-import dev.flotilla.redis.memory.OrdinaryJobMemory;
+import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.JobLimits;
@@ -48,11 +47,11 @@ final class BatchWorkspace {
   final ReadSet reads;
   final WriteBuffer writes;
 
-  // The following two fields are null unless the job is large.
+  /** Null unless the job is large. */
   final @Nullable LockingReader lockingReader;
-  final @Nullable LargeJobMemory largeJobMemory;
 
-  final JobLimits limits;
+  /** Null for a run that uses only cached records. */
+  final @Nullable JobMemory memory;
 
   /** Decides whether the run's writes are allowed on a nearly full disk. */
   final FullDiskPolicy diskPolicy = new FullDiskPolicy();
@@ -132,9 +131,10 @@ final class BatchWorkspace {
       tier = ExecutionTier.max(tier, each.tier);
     }
     this.lockingReader = null;
-    this.largeJobMemory = null;
-    this.limits =
-        reader == null ? JobLimits.ORDINARY : new OrdinaryJobMemory(reader.batch.runMemory);
+    this.memory = reader == null ? null : reader.batch.memory;
+    if (memory != null) {
+      memory.beginRun(reads::bytes);
+    }
     this.writes = new WriteBuffer(null);
     this.waitsForPages = tier == ExecutionTier.BLOCKING_WORKER;
     this.waitsForKeys = waitsForPages;
@@ -154,13 +154,9 @@ final class BatchWorkspace {
     this.reads = lockingReader.reads;
     this.stamps = new SplittableRandom(context.random.nextLong());
     this.tier = job.tier;
-    this.largeJobMemory =
-        new LargeJobMemory(
-            lockingReader.maxBytes,
-            lockingReader.memory,
-            () -> lockingReader.heapBytes() + writtenBytesBeyond(argumentBytes));
-    this.limits = largeJobMemory;
-    this.writes = new WriteBuffer(largeJobMemory);
+    this.memory = lockingReader.memory;
+    this.writes = new WriteBuffer(memory);
+    memory.beginRun(() -> lockingReader.heapBytes() + writtenBytesBeyond(argumentBytes));
     this.waitsForPages = waitsForPages;
     this.waitsForKeys = waitsForKeys;
   }
@@ -205,7 +201,7 @@ final class BatchWorkspace {
   }
 
   void endJob(Job ended) {
-    if (limits instanceof OrdinaryJobMemory memory) {
+    if (memory != null && lockingReader == null) {
       memory.endJob();
     }
     if (isPlainRead) {
@@ -263,14 +259,14 @@ final class BatchWorkspace {
     missedPage = false;
     missedKey = false;
     if (lockingReader != null && waitsForPages) {
-      reads.dropPagesAbove(lockingReader.maxBytes / 4);
+      reads.dropPagesAbove(lockingReader.memory.maxBytes / 4);
     }
     return waitsForKeys ? !isDiscarded() : waitsForPages;
   }
 
   void endCommand() {
-    if (largeJobMemory != null) {
-      largeJobMemory.endCommand();
+    if (lockingReader != null) {
+      lockingReader.memory.endCommand();
     }
   }
 
@@ -284,7 +280,7 @@ final class BatchWorkspace {
    * is low, because needlessly loaded keys must not exhaust the job's memory.
    */
   boolean mayPredict() {
-    return missedKey && largeJobMemory != null && !largeJobMemory.isNearlyFull();
+    return missedKey && lockingReader != null && !lockingReader.memory.isNearlyFull();
   }
 
   /**
@@ -344,9 +340,9 @@ final class BatchWorkspace {
     BatchKey key = reads.key(name);
     if (key.lastAccessingJob != job) {
       key.lastAccessingJob = job;
-      if (largeJobMemory != null) {
+      if (lockingReader != null) {
         key.accessingJobs++;
-        largeJobMemory.check();
+        lockingReader.memory.check();
       } else if (key.accessingJobs++ == 0 && ++usedKeys > TxnLimits.MAX_OPS) {
         throw JobLimits.ORDINARY.exceeded(EngineErrors.TOO_MANY_KEYS);
       }

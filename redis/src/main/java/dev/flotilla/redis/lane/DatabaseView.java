@@ -307,7 +307,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public JobLimits limits() {
-    return workspace.limits;
+    return workspace.memory == null ? JobLimits.ORDINARY : workspace.memory;
   }
 
   @Override

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.PhaseTimer;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
-import dev.flotilla.redis.memory.JobReservation;
+import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineEvents;
@@ -82,7 +82,7 @@ public final class Job {
   ExecutionTier tier;
 
   /** The memory of this job while it runs as a large job, and otherwise null. */
-  @Nullable JobReservation largeMemory;
+  @Nullable JobMemory largeMemory;
 
   /** The result of the latest run. */
   JobResult result;

@@ -46,7 +46,7 @@ import org.jspecify.annotations.Nullable;
  * formats.
  *
  * <p>A job is large if it exceeds the limits of one transaction and therefore locks its keys. Only
- * then does the workspace have a {@code largeJobMemory}, which accounts for the job's memory.
+ * then does the workspace have a {@code lockingReader}.
  */
 final class JobContext extends DatabaseView implements CommandContext {
   private static final Reply NOT_READ = Reply.error("ERR not read yet");
@@ -85,7 +85,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     this.access = access;
     this.quotas = quotas;
     this.predictor =
-        workspace.largeJobMemory == null ? null : new ReplyPredictor(workspace.reads.keys().size());
+        workspace.lockingReader == null ? null : new ReplyPredictor(workspace.reads.keys().size());
   }
 
   /**
@@ -108,7 +108,7 @@ final class JobContext extends DatabaseView implements CommandContext {
 
     for (Invocation command : job.commands) {
       if (checkTime() > TimeUnit.SECONDS.toNanos(MAX_MULTI_SECONDS)
-          && workspace.largeJobMemory == null) {
+          && workspace.lockingReader == null) {
         throw new LimitExceeded(
             RedisLimit.TIME,
             "ERR a MULTI may compute for at most " + MAX_MULTI_SECONDS + " seconds");
@@ -135,7 +135,7 @@ final class JobContext extends DatabaseView implements CommandContext {
       throw NeedsMoreTime.INSTANCE;
     }
     // A large job gives up its locks if it computes for too long.
-    if (workspace.largeJobMemory != null && nanos > LargeAttempt.MAX_NANOS_WITHOUT_PROGRESS) {
+    if (workspace.lockingReader != null && nanos > LargeAttempt.MAX_NANOS_WITHOUT_PROGRESS) {
       throw BatchWorkspace.timeLimitExceeded();
     }
     return nanos;

@@ -2,8 +2,7 @@ package dev.flotilla.redis.lane;
 
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
-import dev.flotilla.memory.Account;
-import dev.flotilla.redis.memory.JobReservation;
+import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
@@ -72,16 +71,11 @@ final class LaneBatch implements RetryPolicy {
   /** The value of {@link #awaitedGroup} when {@link #blocked} was computed. */
   private int blockedForGroup;
 
-  /** The memory of what the batch has read. */
-  final JobReservation readMemory;
-
-  /** The memory of what the batch's latest run has computed. */
-  final JobReservation runMemory;
+  final JobMemory memory;
 
   LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
     this.context = context;
-    this.readMemory = new JobReservation(context.environment.memory(), Account.COMMANDS, 0);
-    this.runMemory = new JobReservation(context.environment.memory(), Account.COMMANDS, 0);
+    this.memory = new JobMemory(context.environment.memory(), /* isLarge= */ false, 0);
     this.lanes = lanes;
     this.lane = lane;
     this.jobs = jobs;
@@ -119,11 +113,6 @@ final class LaneBatch implements RetryPolicy {
    */
   boolean reservesKeys() {
     return lane().reservesKeys(context.nanoTime());
-  }
-
-  void releaseMemory() {
-    readMemory.close();
-    runMemory.close();
   }
 
   /** Keeps the first {@code count} jobs, and returns the others to the lane for the next batch. */
@@ -177,7 +166,7 @@ final class LaneBatch implements RetryPolicy {
     ended = true;
     markDelayedIfFailing();
     setJobs(List.of());
-    releaseMemory();
+    memory.release();
     reservations.release();
     // A reply may still be queued behind earlier replies.
     deadline.timer.enter(LatencyPhase.QUEUED, now);
@@ -223,7 +212,7 @@ final class LaneBatch implements RetryPolicy {
    * its job is too large for an optimistic transaction, and will run with locks instead.
    */
   void leaveLane() {
-    releaseMemory();
+    memory.release();
     reservations.release();
     deadline.timer.enter(LatencyPhase.QUEUED, context.nanoTime());
     awaitedGroup = UNKNOWN_GROUP;

@@ -226,7 +226,7 @@ final class LargeJob {
         LargeCommit writes = new LargeCommit(attempt, run);
         commit = markOverfilledQuotas(writes) ? null : writes;
       } else {
-        reader.require(reader.heapBytes());
+        reader.memory.require(reader.heapBytes());
       }
     }
 

@@ -1,9 +1,8 @@
 package dev.flotilla.redis.lane;
 
-import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.TurnQueue;
-import dev.flotilla.redis.memory.JobReservation;
+import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.runtime.LoopFutures;
@@ -73,8 +72,8 @@ final class LargeJobQueue {
     isActive = !queue.isEmpty();
     for (QueuedJob next : queue) {
       long inputBytes = next.job.source.largeInputBytes;
-      JobReservation memory =
-          new JobReservation(pool, Account.LARGE, Math.min(inputBytes, next.job.heapBytes()));
+      JobMemory memory =
+          new JobMemory(pool, /* isLarge= */ true, Math.min(inputBytes, next.job.heapBytes()));
       if (next.turn == null
           || memory.tryCoverAll(next.turn, inputBytes, context.nanoTime() - next.sinceNanos)) {
         queue.remove(next);
@@ -97,8 +96,8 @@ final class LargeJobQueue {
   }
 
   private void end(QueuedJob finished) {
-    JobReservation memory = Objects.requireNonNull(finished.job.largeMemory);
-    memory.close();
+    JobMemory memory = Objects.requireNonNull(finished.job.largeMemory);
+    memory.release();
     // The pause lets the connection reserve the reply before the next job takes the memory.
     context.schedule(POLL_NANOS, this::runNext);
     LimitExceeded exceeded = finished.job.result.exceededLimit;

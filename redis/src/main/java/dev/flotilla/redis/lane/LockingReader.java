@@ -7,8 +7,7 @@ import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.large.AttemptFailure;
 import dev.flotilla.redis.large.LargeAttempt;
 import dev.flotilla.redis.listing.DatabaseListing;
-import dev.flotilla.redis.memory.JobReservation;
-import dev.flotilla.redis.memory.LargeJobMemory;
+import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.runtime.LoopFutures;
 import dev.flotilla.redis.view.NotReadYet;
 import dev.flotilla.redis.view.RedisKeys;
@@ -39,8 +38,8 @@ final class LockingReader {
   private static final int MAX_REQUEST_PAGES = 1_024;
 
   final ReadSet reads;
-  final long maxBytes;
-  final JobReservation memory;
+
+  final JobMemory memory;
 
   /** The cause of a failed blocking read on the job's thread, or null. */
   @Nullable Throwable failure;
@@ -60,10 +59,10 @@ final class LockingReader {
     this.reads = new ReadSet(context.pageCache);
     this.argumentBytes = job.heapBytes();
     boolean reportsChanges = context.notifications.wantsKeyspaceEvents() || job.source.tracksKeys;
-    this.maxBytes = context.environment.memory().plan().commandBytes();
+
     this.memory = Objects.requireNonNull(job.largeMemory);
     this.keyBytes = KEY_OVERHEAD_BYTES + (reportsChanges ? NOTIFICATION_KEY_OVERHEAD_BYTES : 0);
-    require(argumentBytes + (long) keyBytes * job.keys.size());
+    memory.require(argumentBytes + (long) keyBytes * job.keys.size());
     // Keep only the values that a command requests, so that a DEL of many keys needs memory only
     // for their names.
     reads.dropUnwantedValues();
@@ -77,17 +76,6 @@ final class LockingReader {
         + reads.bytes()
         + reads.nameBytes()
         + (long) keyBytes * reads.keys().size();
-  }
-
-  private boolean fits(long bytes) {
-    return bytes <= maxBytes && memory.tryCover(bytes);
-  }
-
-  /** Fails the job unless it may use this much memory. */
-  void require(long bytes) {
-    if (!fits(bytes)) {
-      throw LargeJobMemory.limitExceeded(maxBytes);
-    }
   }
 
   CompletableFuture<?> lock(Stream<BatchKey> keys) {
@@ -108,7 +96,7 @@ final class LockingReader {
   }
 
   private CompletableFuture<Boolean> readNext() {
-    require(heapBytes());
+    memory.require(heapBytes());
     // Levels.V0_6 selects the request size limit and read options of release 0.6, which introduced
     // large jobs.
     if (reads.hasPendingKeys()) {
@@ -128,7 +116,7 @@ final class LockingReader {
       return CompletableFuture.completedFuture(false);
     }
     return LoopFutures.toLoop(
-            context.listing.list(query, bytes -> fits(heapBytes() + bytes)),
+            context.listing.list(query, bytes -> memory.tryCover(heapBytes() + bytes)),
             context.environment.loop())
         .thenApply(result -> {
           Failed failed = result.transientFailure();
@@ -136,7 +124,7 @@ final class LockingReader {
             throw new AttemptFailure(failed);
           }
           if (result.lacksMemory()) {
-            throw LargeJobMemory.limitExceeded(maxBytes);
+            throw memory.limitExceeded();
           }
           reads.acceptListing(query, result);
           return true;

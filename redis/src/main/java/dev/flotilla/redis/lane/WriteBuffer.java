@@ -3,7 +3,7 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.memory.LargeJobMemory;
+import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.pubsub.MessageLog;
 import dev.flotilla.redis.runtime.EngineErrors;
 import dev.flotilla.redis.view.Item;
@@ -92,9 +92,9 @@ final class WriteBuffer {
   private boolean overflowed;
 
   /** The memory budget of a large job, or null for an ordinary batch. */
-  private final @Nullable LargeJobMemory memory;
+  private final @Nullable JobMemory memory;
 
-  WriteBuffer(@Nullable LargeJobMemory memory) {
+  WriteBuffer(@Nullable JobMemory memory) {
     this.memory = memory;
   }
 

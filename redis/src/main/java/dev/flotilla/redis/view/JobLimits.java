@@ -13,9 +13,6 @@ public interface JobLimits {
   long ORDINARY_ELEMENT_BYTES = 32 << 20;
   long ORDINARY_SCRIPT_BYTES = 64 << 20;
 
-  /** The heap overhead per element while a command collects elements and builds its reply. */
-  int ELEMENT_OVERHEAD_BYTES = 112;
-
   JobLimits ORDINARY = new JobLimits() {};
 
   default boolean isLarge() {

@@ -156,7 +156,7 @@ class EngineLimitsTest {
     assertThat(((Reply.Array) client.await().getFirst()).items()).hasSize(2500);
 
     try (MemoryPool.Reservation others = redis.balancer().memory.open(Account.COMMANDS)) {
-      others.resize(others.available());
+      others.resize(redis.heapBytes);
       assertThat(textOf(client.run("KEYS *"))).startsWith("TRYAGAIN").contains("no memory");
     }
   }

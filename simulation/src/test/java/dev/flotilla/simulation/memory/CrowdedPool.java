@@ -7,7 +7,7 @@ import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.memory.TurnQueue;
 import dev.flotilla.redis.memory.ConnectionMemory;
-import dev.flotilla.redis.memory.JobReservation;
+import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.simulation.world.Timeline;
@@ -196,7 +196,7 @@ final class CrowdedPool {
     }
 
     boolean tryStartJob() {
-      JobReservation job = new JobReservation(pool, Account.LARGE, largeInputBytes);
+      JobMemory job = new JobMemory(pool, /* isLarge= */ true, largeInputBytes);
       long waitedNanos = Math.min(timeline.nowNanos() - queuedNanos, MAX_JOB_WAIT_NANOS);
       if (isRepeatedJob && !job.tryCoverAll(jobTurn, largeInputBytes, waitedNanos)) {
         return false;
@@ -205,13 +205,13 @@ final class CrowdedPool {
       return true;
     }
 
-    private void compute(JobReservation job, int step) {
+    private void compute(JobMemory job, int step) {
       boolean fits = job.tryCover(jobSize * step / STEPS);
       if (fits && step < STEPS) {
         later(() -> compute(job, step + 1));
         return;
       }
-      job.close();
+      job.release();
       isJobRunning = false;
       if (fits || isRepeatedJob) {
         reply(fits ? replySize : 100);

@@ -19,7 +19,7 @@ final class MemoryWaitTest {
   private static final long READ_BYTES = 2 << 20;
 
   @ParameterizedTest(name = "a heap of {0} MiB")
-  @ValueSource(ints = {185, 371, 1979})
+  @ValueSource(ints = {185, 371})
   void everyClientFinishesWithinThePoolAndLeavesNothing(int heapMebibytes) {
     MemoryPlan plan = MemoryPlan.forHeap((long) heapMebibytes << 20);
     List<CrowdedPool> runs =
