@@ -8,8 +8,10 @@ public enum Account {
   REQUESTS(Kind.TRANSIENT),
   /** What ordinary Redis commands read and compute. */
   COMMANDS(Kind.TRANSIENT),
-  /** Commands, replies and etcd ranges that are too large for the two accounts above. */
+  /** Redis commands and replies that are too large for the two accounts above. */
   LARGE(Kind.TRANSIENT),
+  /** Large responses to etcd's ranges. */
+  RANGES(Kind.TRANSIENT),
   /** Redis replies and small commands that found no room in their caller's share of requests. */
   OVERDRAFT(Kind.URGENT),
   /** Events on their way to watchers and subscribers, each counted once. */

@@ -35,6 +35,14 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
   }
 
   /**
+   * Returns how far the pool may be exceeded for a moment, so that a burst of other load costs no
+   * client its watch, its subscription or its idle connection.
+   */
+  public long toleranceBytes() {
+    return heapBytes / 32;
+  }
+
+  /**
    * Returns the use of the pool at which caches stop growing. It is below the size of the old
    * generation, because full caches would otherwise cause one full collection after another.
    */
@@ -47,6 +55,7 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
       case REQUESTS, WATCHES -> Math.max(MIN_SHARE_BYTES, heapBytes / 4);
       case COMMANDS -> Math.max(128 * MIB, heapBytes / 2);
       case LARGE -> commandBytes() + heapBytes / 16;
+      case RANGES -> Math.clamp(heapBytes / 4, 16 * MIB, 128 * MIB);
       case OVERDRAFT -> Math.max(32 * MIB, heapBytes / 8);
       case EVENTS -> Math.max(40 * MIB, heapBytes / 8);
       case CONNECTIONS -> heapBytes / 2;
@@ -64,7 +73,8 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
   /** Returns how much of an account one user or anonymous address may hold. */
   public long callerLimit(Account account) {
     return switch (account) {
-      case REQUESTS, WATCHES -> Math.max(MIN_SHARE_BYTES, limit(account) / 4);
+      case REQUESTS -> Math.max(MIN_SHARE_BYTES, limit(account) / 4);
+      case WATCHES -> Math.max(MIN_SHARE_BYTES, limit(account) / 4 * 3);
       case EVENTS -> limit(account) / 2;
       default -> limit(account);
     };
@@ -80,16 +90,11 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
     return heapBytes / 2;
   }
 
-  /** Returns the limit of one etcd range. */
-  public long rangeBytes() {
-    return Math.clamp(heapBytes / 4, 16 * MIB, 128 * MIB);
-  }
-
   /** Returns the direct memory that the accounts can fill together. */
   public long directBytes() {
     // A request or a range is copied there when it is sent. Requests are counted twice.
     return limit(Account.REQUESTS) / 2
-        + rangeBytes()
+        + limit(Account.RANGES)
         + limit(Account.GRPC)
         + limit(Account.SOCKETS);
   }

@@ -21,11 +21,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The memory of a balancer: an asynchronous semaphore over bytes, with the limits of a {@link
- * MemoryPlan}. Thread-safe. Small requests reserve nothing, so they never take its lock.
+ * MemoryPlan}. Thread-safe. Requests below 4 KiB reserve nothing, so they take no lock.
  */
 public final class MemoryPool {
-  /** An account this small is not why the pool is full, so it loses no connection for that. */
-  private static final long MIN_EVICTED_BYTES = 4 << 20;
+  /** A smaller holder is not why the pool is full, so it may use the pool's tolerance. */
+  private static final long SMALL_HOLDER_BYTES = 128 << 10;
 
   private record Share(Account account, String caller) {}
 
@@ -36,6 +36,7 @@ public final class MemoryPool {
   private final MemoryPlan plan;
   private final Caches caches;
   private final TurnQueue largeTurns = new TurnQueue(1);
+  private final TurnQueue rangeTurns = new TurnQueue(1);
   private final AtomicLongArray used = new AtomicLongArray(Account.values().length);
 
   // Guarded by this.
@@ -63,6 +64,11 @@ public final class MemoryPool {
   /** Returns the queue of the requests that may wait for memory in {@link Account#LARGE}. */
   public TurnQueue largeTurns() {
     return largeTurns;
+  }
+
+  /** Returns the queue of the requests that grow in {@link Account#RANGES}. */
+  public TurnQueue rangeTurns() {
+    return rangeTurns;
   }
 
   public long usedBytes(Account account) {
@@ -132,6 +138,7 @@ public final class MemoryPool {
           room = Math.min(room, plan.poolBytes() - plan.limit(Account.REQUESTS) - lastingBytes);
         }
         long pool = account.kind == TRANSIENT ? plan.transientBytes() : plan.poolBytes();
+        pool += account.kind == LASTING ? plan.toleranceBytes() : 0;
         return closed ? -1 : account.kind == DIRECT ? room : Math.min(room, pool - workBytes);
       }
     }
@@ -181,10 +188,12 @@ public final class MemoryPool {
           return false;
         }
         book(more);
-        if (more < 0) {
+        // Connections' buffers change all the time, and by too little to be worth a look at the
+        // waiters.
+        if (more < 0 && account != Account.CONNECTIONS && account.kind != DIRECT) {
           grantWaiters(effects);
-        } else if (eviction != null) {
-          evictWhileOverfull(account, effects);
+        } else if (more > 0 && eviction != null) {
+          evictWhileOverfull(account, bytes, effects);
         }
       }
       run(effects);
@@ -260,9 +269,12 @@ public final class MemoryPool {
     }
   }
 
-  private void evictWhileOverfull(Account account, List<Runnable> effects) {
+  /** Closes the largest holders of an account, after one of them has grown to the given size. */
+  private void evictWhileOverfull(Account account, long grownBytes, List<Runnable> effects) {
+    long maxWorkBytes =
+        plan.poolBytes() + (grownBytes < SMALL_HOLDER_BYTES ? plan.toleranceBytes() : 0);
     while (freeBytes(account) < 0
-        || (workBytes > plan.poolBytes() && usedBytes(account) > MIN_EVICTED_BYTES)) {
+        || (workBytes > maxWorkBytes && usedBytes(account) > plan.toleranceBytes())) {
       Reservation largest =
           evictable.stream()
               .filter(each -> each.account == account)

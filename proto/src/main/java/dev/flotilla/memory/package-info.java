@@ -14,8 +14,8 @@
  *   <li>A request that waits while it holds memory, such as a partly received command, holds it in
  *       {@code REQUESTS}. The pool has room for the largest request beside that whole account.
  *   <li>Only the request whose {@linkplain dev.flotilla.memory.MemoryPool#largeTurns turn} it is
- *       waits for memory in {@code LARGE}. All other memory in that account and in {@code COMMANDS}
- *       is released without waiting for more.
+ *       waits for memory in {@code LARGE}. All other memory in that account, in {@code COMMANDS}
+ *       and in {@code RANGES} is released without waiting for more.
  * </ul>
  *
  * <p>So the first request in the queue always gets its memory. The exception is a pool that

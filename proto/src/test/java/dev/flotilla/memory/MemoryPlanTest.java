@@ -61,9 +61,8 @@ final class MemoryPlanTest {
   @Test
   void theLargestInputFitsBesideAllThatMayWaitForIt() {
     assertThat(sizes().map(Size::plan))
-        .allMatch(plan ->
-            plan.limit(Account.REQUESTS) + Math.max(plan.heapBytes() / 3, plan.rangeBytes())
-                <= plan.transientBytes());
+        .allMatch(
+            plan -> plan.limit(Account.REQUESTS) + plan.heapBytes() / 3 <= plan.transientBytes());
   }
 
   @Test
@@ -73,6 +72,7 @@ final class MemoryPlanTest {
             Stream.of(
                     Account.REQUESTS,
                     Account.LARGE,
+                    Account.RANGES,
                     Account.WATCHES,
                     Account.SUBSCRIPTIONS,
                     Account.EVENTS)

@@ -134,6 +134,22 @@ final class MemoryPoolTest {
     assertThat(evicted).containsExactly("it");
   }
 
+  @Test
+  void aPoolThatLargeWorkHasFilledClosesNoIdleConnection() {
+    List<String> evicted = new ArrayList<>();
+    for (int i = 0; i < 5_000; i++) {
+      pool.open(Account.CONNECTIONS)
+          .evictWith(() -> evicted.add("idle"), () -> false)
+          .resize(4 << 10);
+    }
+    fill(LARGE);
+    fill(COMMANDS);
+    fill(EVENTS);
+    pool.open(Account.CONNECTIONS).evictWith(() -> evicted.add("new"), () -> false).resize(8 << 10);
+    assertThat(evicted).isEmpty();
+    assertThat(pool.open(SUBSCRIPTIONS, "modest").tryAdd(MIB)).isTrue();
+  }
+
   /** Whatever happens in whatever order, the limits hold, and in the end everything is free. */
   @Test
   void limitsHoldInAnyOrder() {
@@ -153,7 +169,7 @@ final class MemoryPoolTest {
             .isBetween(0L, plan.callerLimit(account));
       }
       assertThat(accounts.stream().mapToLong(pool::usedBytes).sum())
-          .isLessThanOrEqualTo(plan.poolBytes());
+          .isLessThanOrEqualTo(plan.poolBytes() + plan.toleranceBytes());
     }
     open.forEach(Reservation::close);
     assertThat(accounts).allMatch(account -> pool.usedBytes(account) == 0);

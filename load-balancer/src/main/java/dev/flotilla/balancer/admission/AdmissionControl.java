@@ -140,7 +140,7 @@ public final class AdmissionControl {
 
   /** Returns the memory used by large requests and responses in flight, and by watches. */
   public long memoryBytes() {
-    return Stream.of(Account.REQUESTS, Account.LARGE, Account.WATCHES)
+    return Stream.of(Account.REQUESTS, Account.LARGE, Account.RANGES, Account.WATCHES)
         .mapToLong(memory::usedBytes)
         .sum();
   }

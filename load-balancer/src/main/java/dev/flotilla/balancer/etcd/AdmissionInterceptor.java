@@ -10,6 +10,7 @@ import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.http.CertificateCheck;
 import dev.flotilla.client.routing.TraceParent;
+import dev.flotilla.memory.Account;
 import dev.flotilla.proto.etcd.v3.ElectionGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import dev.flotilla.proto.etcd.v3.LockGrpc;
@@ -149,11 +150,8 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     StatusRuntimeException denial = accessError(caller, unknownToken, method);
     RequestKind kind = isLongLived(method) ? RequestKind.WAITING : RequestKind.OPERATION;
     Permit permit = denial == null ? admission.tryAdmit(caller, kind) : null;
-    if (permit != null
-        && kind == RequestKind.WAITING
-        && !permit.watchMemory().tryAdd(STREAM_BYTES)) {
-      permit.close();
-      permit = null;
+    if (permit != null && kind == RequestKind.WAITING) {
+      permit.holdings().add(permit.pool().open(Account.CONNECTIONS)).resize(STREAM_BYTES);
     }
     if (permit == null) {
       admission.disconnect(caller);

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.memory.Account;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
@@ -130,7 +131,7 @@ final class RangeCall {
       firstPageIndex = answer.index();
     }
     Optional<RangeRequest> more = pages.add(answer.result().getRange());
-    long maxMemory = call.permit().pool().plan().rangeBytes();
+    long maxMemory = call.permit().pool().plan().limit(Account.RANGES);
     long maxBytes = Math.max(MIN_RESPONSE_LIMIT_BYTES, maxMemory / memoryFactor);
     // Near the size limit, truncate() ends the response early and sets its "more" flag, if the
     // request has a limit and is in key order. A client that sends such a request is paginating,
@@ -148,8 +149,7 @@ final class RangeCall {
         neededBytes <= FIRST_PAGE_BYTES
             ? CompletableFuture.completedFuture(true)
             : memory().growTo(Math.min(neededBytes * memoryFactor, maxMemory), waitNanos);
-    // Null means that another large request has the turn. Waiting for it while holding memory
-    // could deadlock, so discard the pages, and start again.
+
     if (reserved == null) {
       dropPages();
       return whenGranted(memory().awaitTurn(waitNanos), () -> readPage(pages.first()));

@@ -9,10 +9,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory of a range response, which grows page by page and is held until the call ends. Two
- * responses that hold memory and wait for more could deadlock. A small one therefore waits only for
- * its first reservation, and a large one grows only when it has {@linkplain
- * dev.flotilla.memory.MemoryPool#largeTurns the turn}. Methods must not be called concurrently.
+ * The memory of a range response, which grows page by page and is held until the call ends. A
+ * response that waited for more while it held some could deadlock, so it starts again instead.
+ * Large responses grow one at a time. Methods must not be called concurrently.
  */
 final class RangeMemory {
   private static final int MAX_SMALL_BYTES = 4 << 20;
@@ -20,11 +19,14 @@ final class RangeMemory {
   private final Reservation small;
   private final Reservation large;
   private final TurnQueue.Turn turn;
+  private final long maxBytes;
+  private long neededBytes;
 
   RangeMemory(Permit permit) {
+    this.maxBytes = permit.pool().plan().limit(Account.RANGES);
     this.small = permit.open(Account.REQUESTS);
-    this.large = permit.open(Account.LARGE);
-    this.turn = permit.holdings().add(permit.pool().largeTurns().newTurn());
+    this.large = permit.open(Account.RANGES);
+    this.turn = permit.holdings().add(permit.pool().rangeTurns().newTurn());
   }
 
   /**
@@ -34,6 +36,7 @@ final class RangeMemory {
    *     the partial response and {@link #awaitTurn}
    */
   @Nullable CompletableFuture<Boolean> growTo(long bytes, long timeoutNanos) {
+    neededBytes = bytes;
     if (Permit.COPIES * bytes <= small.bytes() || bytes <= large.bytes()) {
       return CompletableFuture.completedFuture(true);
     }
@@ -45,22 +48,31 @@ final class RangeMemory {
         return CompletableFuture.completedFuture(true);
       }
     }
-    if (!turn.request()) {
+    if (!turn.request() || !large.tryResize(bytes, 0)) {
       return null;
     }
-    turn.recordProgress();
-    return within(timeoutNanos, large.add(bytes - large.bytes()))
-        .whenComplete((_, _) -> small.resize(0));
+    small.resize(0);
+    return CompletableFuture.completedFuture(true);
   }
 
-  /** Releases the memory reserved so far, and waits for the turn. */
+  /**
+   * Releases the memory reserved so far, and waits for the turn and for twice as much. The doubling
+   * bounds how often a response starts again.
+   */
   CompletableFuture<Boolean> awaitTurn(long timeoutNanos) {
     small.resize(0);
-    return within(timeoutNanos, turn.await());
+    large.resize(0);
+    long bytes = Math.min(2 * neededBytes, maxBytes);
+    return within(
+        timeoutNanos,
+        turn.await()
+            .thenCompose(
+                held -> held ? large.add(bytes) : CompletableFuture.completedFuture(false)));
   }
 
   /** Gives up the turn, once the response has stopped growing. */
   void finish() {
+    large.resize(Math.min(large.bytes(), neededBytes));
     turn.close();
   }
 

@@ -14,12 +14,12 @@ final class StreamMemory {
   private static final int SMALL_BYTES = 16 << 10;
 
   /**
-   * gRPC buffers 32 KiB for each stream without a reservation. Streams beyond this number get a
-   * buffer of only {@link #CROWDED_BUFFER_BYTES}, so that all fit into the direct memory.
+   * gRPC buffers 32 KiB for each stream without a reservation. A new stream gets only this size
+   * divided by the number of streams, so that all buffers fit into the direct memory.
    */
-  private static final int MAX_UNCROWDED_CALLS = 256;
+  private static final int ALL_BUFFERS_BYTES = 4 << 20;
 
-  private static final int CROWDED_BUFFER_BYTES = 1 << 10;
+  private static final int MIN_BUFFER_BYTES = 1 << 10;
 
   /** Caps the reservation per message, because a larger one might never be granted. */
   private static final int MAX_RESERVED_BYTES = 4 << 20;
@@ -44,10 +44,10 @@ final class StreamMemory {
     this.loop = stream.loop;
     this.account = account;
     this.resume = resume;
-    boolean isCrowded = account != null && calls.count() >= MAX_UNCROWDED_CALLS;
-    this.smallBytes = isCrowded ? CROWDED_BUFFER_BYTES : SMALL_BYTES;
-    if (isCrowded) {
-      client.setOnReadyThreshold(CROWDED_BUFFER_BYTES);
+    this.smallBytes =
+        Math.clamp(ALL_BUFFERS_BYTES / (calls.count() + 1), MIN_BUFFER_BYTES, SMALL_BYTES);
+    if (account != null && smallBytes < SMALL_BYTES) {
+      client.setOnReadyThreshold(smallBytes);
     }
     if (account != null) {
       stream.call.permit().holdings().onClose(account::close);

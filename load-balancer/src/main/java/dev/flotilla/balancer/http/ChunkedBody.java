@@ -28,6 +28,8 @@ public final class ChunkedBody implements AutoCloseable {
   /** The estimated heap of a queued piece, beside its bytes. */
   private static final int PIECE_BYTES = 48;
 
+  private static final long MAX_LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
+
   private static final byte[] NOTHING = {};
   private static final byte[] LINE_END = {'\r', '\n'};
 
@@ -65,7 +67,8 @@ public final class ChunkedBody implements AutoCloseable {
   private boolean isBlocked;
   private long blockedNanos;
   private long behindNanos;
-  private volatile long lagNanos;
+  private volatile boolean hasLagged;
+  private volatile long forgivenNanos;
 
   /** Sets the callback to run when {@link #isReady} becomes true again, or the body is closed. */
   public void onReady(Runnable action) {
@@ -91,9 +94,10 @@ public final class ChunkedBody implements AutoCloseable {
     return isBlocked ? nowNanos - blockedNanos : 0;
   }
 
-  /** Returns how long the socket took to accept the latest chunks, once it was full. */
-  long lagNanos() {
-    return lagNanos;
+  /** Returns whether the client was slow to read its latest chunks. That is forgiven in time. */
+  boolean isLagging() {
+    Sink to = sink;
+    return hasLagged && to != null && to.codec.executor().ticker().nanoTime() - forgivenNanos < 0;
   }
 
   public void write(byte[] chunk) {
@@ -251,8 +255,10 @@ public final class ChunkedBody implements AutoCloseable {
       heapBytes = ownBytes;
     }
     to.memory.setUnsentBytes(heapBytes);
-    if (!isBlocked && unsentBytes == 0) {
-      lagNanos = behindNanos == 0 ? 0 : to.codec.executor().ticker().nanoTime() - behindNanos;
+    if (!isBlocked && unsentBytes == 0 && behindNanos != 0) {
+      long now = to.codec.executor().ticker().nanoTime();
+      forgivenNanos = now + (now - behindNanos);
+      hasLagged = now - behindNanos > MAX_LAG_NANOS;
       behindNanos = 0;
     }
     if (isComplete) {

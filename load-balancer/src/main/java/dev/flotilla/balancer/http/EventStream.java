@@ -17,9 +17,6 @@ import java.util.function.Supplier;
 public final class EventStream {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** A client that took longer to read its latest events leaves the scarce memory to the others. */
-  private static final long MAX_LAG_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   /** The estimated heap of a watch on sharded keys, and of its part in one group. */
   private static final int WATCH_BYTES = 1 << 10;
 
@@ -70,8 +67,9 @@ public final class EventStream {
       return false;
     }
     MemoryPool pool = permit.pool();
+    // A slow client leaves scarce memory to the others.
     if (!isMemoryShort(pool)
-        || (body.lagNanos() < MAX_LAG_NANOS
+        || (!body.isLagging()
             && pool.open(Account.EVENTS, permit.caller().shareName()).available() > 0)) {
       return true;
     }

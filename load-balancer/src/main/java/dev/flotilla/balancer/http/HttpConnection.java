@@ -467,6 +467,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         body.end();
       } catch (IOException e) {
         log.debug("the caller disconnected before its response was written", e);
+        channel.close();
       } catch (RuntimeException e) {
         // The caller sees a truncated response.
         log.error("a response failed after its headers were sent", e);

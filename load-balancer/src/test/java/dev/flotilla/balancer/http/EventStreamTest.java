@@ -197,6 +197,21 @@ final class EventStreamTest {
   }
 
   @Test
+  void aReaderThatWasSlowLeavesScarceMemoryToOthersForAWhile() {
+    Watcher slow = stalled();
+    slow.send("first", MEGABYTE);
+    slow.connection.pass(3);
+    slow.read();
+    try (MemoryPool.Reservation others = pool.open(Account.EVENTS)) {
+      others.resize(pool.plan().limit(Account.EVENTS) / 2);
+      assertThat(List.of(slow.events.isReady(), reading().events.isReady()))
+          .containsExactly(false, true);
+      slow.connection.pass(4);
+      assertThat(slow.events.isReady()).isTrue();
+    }
+  }
+
+  @Test
   void headsThatNeverEndAreCountedAndTheLargestIsClosed() {
     MemoryPool.Reservation others = pool.open(Account.CONNECTIONS);
     others.resize(pool.freeBytes(Account.CONNECTIONS) - 6_000);

@@ -77,6 +77,8 @@ final class LargeJobQueue {
       if (next.turn == null
           || memory.tryCoverAll(next.turn, inputBytes, context.nanoTime() - next.sinceNanos)) {
         queue.remove(next);
+        // Nobody polls while a job runs, so no waiting job may keep the turn from large input.
+        queue.stream().map(QueuedJob::turn).filter(Objects::nonNull).forEach(TurnQueue.Turn::close);
         next.job.largeMemory = memory;
         run(next);
         return;

@@ -212,7 +212,10 @@ public final class ConnectionMemory {
    */
   public boolean reportProgress(boolean isActive, boolean awaitsMemory) {
     long heldByOthers =
-        pool.usedBytes(Account.COMMANDS) + pool.usedBytes(Account.LARGE) - largeInput.bytes();
+        pool.usedBytes(Account.COMMANDS)
+            + pool.usedBytes(Account.RANGES)
+            + pool.usedBytes(Account.LARGE)
+            - largeInput.bytes();
     boolean progresses = isActive || (awaitsMemory && heldByOthers > 0);
     if (progresses) {
       largeTurn.recordProgress();

@@ -89,7 +89,8 @@ public final class JobMemory implements JobLimits {
     long bytes = Math.min(maxBytes, coveredBytes + (reserved.available() & -STEP_BYTES));
     boolean isAllThereIs =
         waitedNanos >= REQUESTS_WAIT_NANOS
-            && pool.usedBytes(Account.LARGE) + pool.usedBytes(Account.COMMANDS) <= inputBytes;
+            && pool.usedBytes(Account.LARGE) <= inputBytes
+            && pool.usedBytes(Account.COMMANDS) + pool.usedBytes(Account.RANGES) == 0;
     if (!(hasTurn && (bytes == maxBytes || isAllThereIs)) && waitedNanos < MAX_WAIT_NANOS) {
       return false;
     }

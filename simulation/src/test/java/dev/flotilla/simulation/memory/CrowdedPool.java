@@ -142,7 +142,7 @@ final class CrowdedPool {
       jobSize = Math.max(Math.max(inputSize, replySize), sizeUpTo(limit));
       later(
           random.nextInt(8) == 0
-              ? () -> readRange(sizeUpTo(pool.plan().rangeBytes()))
+              ? () -> readRange(sizeUpTo(pool.plan().limit(Account.RANGES)))
               : this::receive);
     }
 
@@ -251,26 +251,30 @@ final class CrowdedPool {
       nextCommand();
     }
 
-    /** Reads an etcd range, which takes the same turn as a large command. */
+    /** Reads an etcd range, which starts again with twice the memory if it cannot grow. */
     private void readRange(long bytes) {
-      Reservation range = pool.open(Account.LARGE);
-      TurnQueue.Turn turn = pool.largeTurns().newTurn();
-      var _ = turn.await().thenRun(() -> later(() -> growRange(range, turn, bytes, STEPS)));
+      Reservation range = pool.open(Account.RANGES);
+      TurnQueue.Turn turn = pool.rangeTurns().newTurn();
+      var _ = turn.await().thenRun(() -> later(() -> growRange(range, turn, bytes, 1)));
     }
 
-    private void growRange(Reservation range, TurnQueue.Turn turn, long bytes, int pagesLeft) {
-      if (pagesLeft > 0) {
+    private void growRange(Reservation range, TurnQueue.Turn turn, long bytes, int page) {
+      long needed = bytes * page / STEPS;
+      if (page > STEPS) {
+        turn.close();
+        later(() -> {
+          range.close();
+          nextCommand();
+        });
+      } else if (needed <= range.bytes() || range.tryResize(needed, 0)) {
+        later(() -> growRange(range, turn, bytes, page + 1));
+      } else {
+        range.resize(0);
         var _ =
             range
-                .add(bytes / STEPS)
-                .thenRun(() -> later(() -> growRange(range, turn, bytes, pagesLeft - 1)));
-        return;
+                .add(Math.min(2 * needed, pool.plan().limit(Account.RANGES)))
+                .thenRun(() -> later(() -> growRange(range, turn, bytes, 1)));
       }
-      turn.close();
-      later(() -> {
-        range.close();
-        nextCommand();
-      });
     }
 
     @Override

@@ -117,6 +117,11 @@ final class RecordCache {
 
   /** Changes the size, up to the one given at construction. Shrinking evicts the oldest records. */
   void setLimit(long maxBytes) {
+    if ((long) index.length * Long.BYTES > maxBytes / 2 && index.length > 2 * INITIAL_SLOTS) {
+      // The index cannot shrink, so all records go with it.
+      index = new long[2 * INITIAL_SLOTS];
+      usedSlots = 0;
+    }
     long ringBytes = maxBytes - (long) index.length * Long.BYTES;
     maxSegments = Math.clamp(ringBytes / SEGMENT_BYTES, MIN_SEGMENTS, segments.length);
     while (allocatedSegments > maxSegments) {

@@ -113,7 +113,7 @@ abstract sealed class JsonResponseWriter {
 
     @Override
     boolean isReady() {
-      return events.isReady();
+      return !started || events.isReady(); // only an open body is told when memory is free again
     }
   }
 }
