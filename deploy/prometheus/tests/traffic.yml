@@ -248,3 +248,26 @@ tests:
               description: >-
                 3.0 requests a second get 429 from balancer:8080: too many are in flight.
               runbook_url: docs/operate/runbook.md#flotillabalanceroverloaded
+
+  - name: watches stay near their limit, and a large command fills its account for two minutes
+    interval: 1m
+    input_series:
+      - series: flotilla_balancer_limit_used_ratio{job="flotilla-balancer", instance="b1:8080", limit="waiting"}
+        values: 0.9+0x9 0.1+0x5
+      - series: flotilla_balancer_limit_used_ratio{job="flotilla-balancer", instance="b1:8080", limit="memory_large"}
+        values: 0+0x4 0.9 0.9 0+0x8
+    alert_rule_test:
+      - eval_time: 4m
+        alertname: FlotillaLimitNearlyFull
+      - eval_time: 6m
+        alertname: FlotillaLimitNearlyFull
+        exp_alerts:
+          - exp_labels: {severity: warning, instance: "b1:8080", limit: waiting}
+            exp_annotations:
+              summary: The limit 'waiting' of the balancer b1:8080 is nearly full.
+              description: >-
+                90% of the limit 'waiting', or of one caller's share of it, is in use.
+                `flotilla status` names the remedy, and the caller if it is known.
+              runbook_url: docs/operate/runbook.md#flotillalimitnearlyfull
+      - eval_time: 11m
+        alertname: FlotillaLimitNearlyFull

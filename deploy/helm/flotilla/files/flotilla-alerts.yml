@@ -269,6 +269,18 @@ groups:
             `flotilla status` names the command, the key and the remedy.
           runbook_url: docs/operate/runbook.md#flotillalimitexceeded
 
+      - alert: FlotillaLimitNearlyFull
+        expr: max by (instance, limit) (flotilla_balancer_limit_used_ratio) >= 0.8
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: The limit '{{ $labels.limit }}' of the balancer {{ $labels.instance }} is nearly full.
+          description: >-
+            {{ $value | humanizePercentage }} of the limit '{{ $labels.limit }}', or of one caller's share of it, is in use.
+            `flotilla status` names the remedy, and the caller if it is known.
+          runbook_url: docs/operate/runbook.md#flotillalimitnearlyfull
+
       # Kubernetes compacts every five minutes, and stays far below this.
       - alert: FlotillaHistoryLong
         expr: max by (group) (flotilla_mvcc_revision - flotilla_mvcc_compacted_revision) > 2000000

@@ -254,7 +254,8 @@ public final class BalancerServer implements AutoCloseable {
     AdmissionControl admission =
         new AdmissionControl(router, options.limits(), access, audit, registry);
     MemoryPool memory = admission.memory();
-    MemoryMetrics.register(memory, network, registry);
+    MemoryMetrics.register(memory, network, admission.limitMonitor(), registry);
+    loadCollector.monitor(admission.limitMonitor().named(options.self().getName()));
     // Each event loop has a separate read cache.
     CacheLoops readCaches =
         new CacheLoops(

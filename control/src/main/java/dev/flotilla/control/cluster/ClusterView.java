@@ -19,6 +19,7 @@ import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.NodeSpec;
 import dev.flotilla.proto.control.v1.NodeState;
 import dev.flotilla.proto.load.v1.LimitRefusal;
+import dev.flotilla.proto.load.v1.NearlyFullLimit;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -42,6 +43,8 @@ import org.jspecify.annotations.Nullable;
  * @param quotas the storage quotas, or empty until {@link #withQuotas} adds them
  * @param refusals the Redis commands recently rejected for exceeding a limit, or empty until {@link
  *     #withRefusals} adds those that the requesting user may see
+ * @param nearlyFull the balancers' limits that are nearly full, or empty until {@link
+ *     #withNearlyFull} adds them
  * @param balancers the balancers, or empty until {@link #withBalancers} adds them
  */
 public record ClusterView(
@@ -53,11 +56,12 @@ public record ClusterView(
     @Nullable Overview overview,
     List<QuotaStatus> quotas,
     List<LimitRefusal> refusals,
+    List<NearlyFullLimit> nearlyFull,
     List<BalancerSummary> balancers) {
 
   public static final ClusterView EMPTY =
       new ClusterView(
-          0, "", List.of(), List.of(), List.of(), null, List.of(), List.of(), List.of());
+          0, "", List.of(), List.of(), List.of(), null, List.of(), List.of(), List.of(), List.of());
 
   public ClusterView {
     groups = List.copyOf(groups);
@@ -118,22 +122,28 @@ public record ClusterView(
         Overview.of(state, reports(), atMillis),
         quotas,
         refusals,
+        nearlyFull,
         balancers);
   }
 
   public ClusterView withQuotas(List<QuotaStatus> found) {
     return new ClusterView(
-        atMillis, cluster, groups, nodes, events, overview, found, refusals, balancers);
+        atMillis, cluster, groups, nodes, events, overview, found, refusals, nearlyFull, balancers);
   }
 
   public ClusterView withRefusals(List<LimitRefusal> recent) {
     return new ClusterView(
-        atMillis, cluster, groups, nodes, events, overview, quotas, recent, balancers);
+        atMillis, cluster, groups, nodes, events, overview, quotas, recent, nearlyFull, balancers);
+  }
+
+  public ClusterView withNearlyFull(List<NearlyFullLimit> limits) {
+    return new ClusterView(
+        atMillis, cluster, groups, nodes, events, overview, quotas, refusals, limits, balancers);
   }
 
   public ClusterView withBalancers(List<BalancerSummary> known) {
     return new ClusterView(
-        atMillis, cluster, groups, nodes, events, overview, quotas, refusals, known);
+        atMillis, cluster, groups, nodes, events, overview, quotas, refusals, nearlyFull, known);
   }
 
   /** Returns the status of the nodes that responded. */
@@ -244,6 +254,7 @@ public record ClusterView(
             overview,
             quotas,
             refusals,
+            nearlyFull,
             balancers);
   }
 

@@ -145,7 +145,7 @@ final class ClusterViewBuilder {
     // The last four components, such as the storage quotas and the list of balancers, do not come
     // from the status poll, and start empty.
     return new ClusterView(
-        atMillis, cluster, groups, all, events, null, List.of(), List.of(), List.of());
+        atMillis, cluster, groups, all, events, null, List.of(), List.of(), List.of(), List.of());
   }
 
   /** A replica and the node that hosts it. */

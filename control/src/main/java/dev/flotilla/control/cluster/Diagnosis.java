@@ -130,6 +130,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       findings.addAll(SiteFindings.of(view));
       findings.addAll(QuotaFindings.of(view));
       findings.addAll(LimitFindings.of(view));
+      findings.addAll(NearlyFullFindings.of(view));
       findings.addAll(BalancerFindings.of(view.balancers()));
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =

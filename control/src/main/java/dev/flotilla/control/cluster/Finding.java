@@ -95,6 +95,7 @@ public record Finding(
     QUOTA_NEARLY_FULL("FlotillaQuotaNearlyFull"),
     /** A Redis command was recently rejected for exceeding a limit. */
     LIMIT_EXCEEDED("FlotillaLimitExceeded"),
+    LIMIT_NEARLY_FULL("FlotillaLimitNearlyFull"),
     BACKUP_OLD("FlotillaBackupOld"),
     /** A periodic background task keeps failing. */
     TASK_FAILING("FlotillaTaskFailing");

@@ -7,6 +7,7 @@ import dev.flotilla.proto.load.v1.LoadPost;
 import dev.flotilla.proto.load.v1.LoadPostReply;
 import dev.flotilla.proto.load.v1.LoadQuery;
 import dev.flotilla.proto.load.v1.LoadSummary;
+import dev.flotilla.proto.load.v1.NearlyFullLimit;
 import dev.flotilla.proto.load.v1.SlowEntry;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -97,12 +98,16 @@ public final class LoadAggregator {
         .addAllMissing(others.getMissingList())
         .setNewestSlowId(newestSlowId)
         .addAllRefusals(limitRefusals.list())
+        .addAllNearlyFull(nearlyFull(post.getBalancer()))
         .build();
   }
 
   public synchronized LoadOfBalancers read(LoadQuery query) {
     if (query.getOnlyRefusals()) {
-      return LoadOfBalancers.newBuilder().addAllRefusals(limitRefusals.list()).build();
+      return LoadOfBalancers.newBuilder()
+          .addAllRefusals(limitRefusals.list())
+          .addAllNearlyFull(nearlyFull(query.getBalancer()))
+          .build();
     }
     return sumOtherBalancers(query.getBalancer(), LoadPost::getWindow)
         .addAllSlow(slowLog.oldestFirst())
@@ -125,6 +130,15 @@ public final class LoadAggregator {
       hotSlotsNanos = now;
     }
     return hotSlots;
+  }
+
+  private List<NearlyFullLimit> nearlyFull(String requester) {
+    long now = nanoTime.getAsLong();
+    return posts.values().stream()
+        .filter(received -> now - received.atNanos < MISSING_AFTER_NANOS)
+        .filter(received -> !received.post.getBalancer().equals(requester))
+        .flatMap(received -> received.post.getNearlyFullList().stream())
+        .toList();
   }
 
   private LoadOfBalancers.Builder sumOtherBalancers(

@@ -6,12 +6,12 @@ import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.balancers.BalancerRoster;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.load.GrpcLoadAggregatorCalls;
+import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.control.load.RecentRefusals;
 import dev.flotilla.control.quota.QuotaUsageCollector;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.connect.KnownBalancers;
-import dev.flotilla.proto.load.v1.LimitRefusal;
 import dev.flotilla.proto.load.v1.LoadOfBalancers;
 import dev.flotilla.proto.load.v1.LoadQuery;
 import dev.flotilla.server.layout.FileLayout;
@@ -44,28 +44,33 @@ final class ClusterViewFetcher implements AutoCloseable {
     // Refusals are Redis commands that a balancer rejected for exceeding a limit, such as that on
     // memory. Balancers report them to aggregators on the metadata group's nodes, which keep them
     // only in memory. Query all voters, because one that has just restarted has lost its list.
-    List<CompletableFuture<List<LimitRefusal>>> refusals =
+    List<CompletableFuture<LoadOfBalancers>> reads =
         metaGroup(view)
             .flatMap(group -> group.voters().stream())
             .map(ClusterView.Member::node)
             .filter(ClusterView.Node::answers)
-            .map(node -> readRefusals(node.address(), view.cluster()))
+            .map(node -> readLimits(node.address(), view.cluster()))
             .toList();
     boolean metaHasQuorum = metaGroup(view).anyMatch(ClusterView.Group::acceptsWrites);
-    return (metaHasQuorum ? withMetadata(view) : view)
-        .withBalancers(
-            // Add the balancers of the configuration file that have not registered.
-            KnownBalancers.merge(readBalancerRoster(view), metaHasQuorum, cluster.config()))
+    ClusterView known =
+        (metaHasQuorum ? withMetadata(view) : view)
+            .withBalancers(
+                // Add the balancers of the configuration file that have not registered.
+                KnownBalancers.merge(readBalancerRoster(view), metaHasQuorum, cluster.config()));
+    List<LoadOfBalancers> reports = reads.stream().map(CompletableFuture::join).toList();
+    return known
         .withRefusals(
-            RecentRefusals.merge(refusals.stream().map(CompletableFuture::join).toList()));
+            RecentRefusals.merge(reports.stream().map(LoadOfBalancers::getRefusalsList).toList()))
+        .withNearlyFull(
+            NearlyFullLimits.merge(
+                reports.stream().flatMap(each -> each.getNearlyFullList().stream())));
   }
 
-  private CompletableFuture<List<LimitRefusal>> readRefusals(String address, String clusterId) {
+  private CompletableFuture<LoadOfBalancers> readLimits(String address, String clusterId) {
     return aggregators
         .read(address, LoadQuery.newBuilder().setClusterId(clusterId).setOnlyRefusals(true).build())
-        .thenApply(LoadOfBalancers::getRefusalsList)
         .orTimeout(timeout.toNanos(), TimeUnit.NANOSECONDS)
-        .exceptionally(_ -> List.of());
+        .exceptionally(_ -> LoadOfBalancers.getDefaultInstance());
   }
 
   private static Stream<ClusterView.Group> metaGroup(ClusterView view) {

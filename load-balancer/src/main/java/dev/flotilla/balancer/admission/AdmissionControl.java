@@ -3,6 +3,7 @@ package dev.flotilla.balancer.admission;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.load.LimitMonitor;
 import dev.flotilla.balancer.load.OperationRecorder;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -10,6 +11,7 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.client.routing.request.ValueReader;
+import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.SharedBuffers;
@@ -19,6 +21,7 @@ import dev.flotilla.proto.operation.ValueLimits;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -59,6 +62,7 @@ public final class AdmissionControl {
   final BulkReadThrottle bulkThrottle = new BulkReadThrottle(System::nanoTime);
 
   private final OperationRecorder recorder = new OperationRecorder();
+  private final LimitMonitor limitMonitor;
   private final AdmissionLimits limits;
   private final AccessControl access;
   private final AuditTrail audit;
@@ -106,6 +110,25 @@ public final class AdmissionControl {
     Gauge.builder("flotilla_balancer_memory_bytes", this, AdmissionControl::memoryBytes)
         .description("Memory of large requests and responses in flight, and of watches.")
         .register(registry);
+    this.limitMonitor = new LimitMonitor(registry);
+    limitMonitor.add(
+        NearlyFullLimits.OPERATIONS,
+        LimitMonitor.Kind.IN_FLIGHT,
+        () -> requests.use(RequestKind.OPERATION, callers()));
+    limitMonitor.add(
+        NearlyFullLimits.WAITING,
+        LimitMonitor.Kind.HELD,
+        () -> requests.use(RequestKind.WAITING, callers()));
+  }
+
+  private List<Usage> callers() {
+    synchronized (usages) {
+      return List.copyOf(usages.values());
+    }
+  }
+
+  public LimitMonitor limitMonitor() {
+    return limitMonitor;
   }
 
   public AdmissionLimits limits() {

@@ -1,6 +1,9 @@
 package dev.flotilla.balancer.admission;
 
+import dev.flotilla.balancer.load.LimitUse;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 import java.util.stream.Stream;
 
@@ -73,6 +76,18 @@ final class RequestBudget {
     int pool = limits.get(kind.ordinal()).pool;
     used.decrementAndGet(pool);
     caller.requests.decrementAndGet(pool);
+  }
+
+  LimitUse use(RequestKind kind, List<Usage> callers) {
+    Limit limit = limits.get(kind.ordinal());
+    Map<String, Integer> byCaller = new HashMap<>();
+    for (Usage caller : callers) {
+      int count = caller.requests.get(limit.pool);
+      if (count > 0) {
+        byCaller.put(caller.name, count);
+      }
+    }
+    return LimitUse.of(used.get(limit.pool), limit.max, byCaller, limit.callerMax);
   }
 
   int operations() {

@@ -11,6 +11,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.load.LoadAggregatorCalls;
 import dev.flotilla.control.load.LoadSources;
 import dev.flotilla.control.load.LoadTable;
+import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.control.load.RecentRefusals;
 import dev.flotilla.control.load.SlowEntries;
 import dev.flotilla.control.load.SlowReport;
@@ -23,6 +24,7 @@ import dev.flotilla.proto.load.v1.LoadPost;
 import dev.flotilla.proto.load.v1.LoadPostReply;
 import dev.flotilla.proto.load.v1.LoadQuery;
 import dev.flotilla.proto.load.v1.LoadSummary;
+import dev.flotilla.proto.load.v1.NearlyFullLimit;
 import dev.flotilla.proto.load.v1.SlowEntry;
 import dev.flotilla.proto.load.v1.SlowSettings;
 import dev.flotilla.proto.task.PeriodicTask;
@@ -73,6 +75,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private final AggregatorClient aggregators;
   private final SlowLogSettings slowLogSettings;
   private final RecentRefusals limitRefusals;
+  private final InstantSource clock;
 
   /**
    * A random id of this process run, which distinguishes a restarted balancer from its predecessor.
@@ -87,6 +90,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
 
   private volatile String id = "";
   private volatile double directClientRate;
+  private volatile @Nullable LimitMonitor limits;
+  private volatile List<NearlyFullLimit> ownNearlyFull = List.of();
 
   // Guarded by this.
   private final Deque<SecondTotals> recent = new ArrayDeque<>();
@@ -108,6 +113,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
       InstantSource clock) {
     this.cluster = cluster;
     this.environment = environment;
+    this.clock = clock;
     this.reportTask = environment.task("load");
     this.counter = new LoadCounter(environment.random(), now());
     this.slowLog = new SlowLog(() -> name, clock);
@@ -152,6 +158,26 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return RecentRefusals.merge(List.of(shared, limitRefusals.list())).stream()
         .map(refusal -> KeyNames.redact(reader, refusal))
         .toList();
+  }
+
+  /** Samples these limits for every report from now on. */
+  public void monitor(LimitMonitor own) {
+    limits = own;
+  }
+
+  /** Returns the monitor of this balancer's limits, if there is one. */
+  public Optional<LimitMonitor> limits() {
+    return Optional.ofNullable(limits);
+  }
+
+  /**
+   * Returns the limits that are nearly full at any balancer. Like {@link #top}, it names callers to
+   * every reader. This method does not block.
+   */
+  public List<NearlyFullLimit> nearlyFull() {
+    Stream<NearlyFullLimit> others =
+        aggregators.latest().stream().flatMap(reply -> reply.getNearlyFullList().stream());
+    return NearlyFullLimits.merge(Stream.concat(ownNearlyFull.stream(), others));
   }
 
   public SlowLogSettings slowLogSettings() {
@@ -215,6 +241,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
   private void collectAndReport() {
     // The slow log accepts only a limited number of entries per second.
     slowLog.resetRateLimit();
+    ownNearlyFull = limits().map(own -> own.sample(now(), clock.millis())).orElse(List.of());
     LoadSummary latest =
         counter
             .collect(cluster.slots(), now())
@@ -243,6 +270,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
         .setName(name)
         .setIncarnation(incarnation)
         .addAllRefusals(limitRefusals.list())
+        .addAllNearlyFull(ownNearlyFull)
         .setSettings(log.settings());
     return aggregators.post(AggregatorClient.addresses(layout), post.build(), log.entries());
   }

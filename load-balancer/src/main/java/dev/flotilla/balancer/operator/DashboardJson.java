@@ -2,6 +2,7 @@ package dev.flotilla.balancer.operator;
 
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.http.JsonBody;
+import dev.flotilla.balancer.load.LimitMonitor;
 import dev.flotilla.balancer.view.ClusterWatch.Snapshot;
 import dev.flotilla.balancer.view.Feed;
 import dev.flotilla.balancer.view.StatusSample;
@@ -60,15 +61,17 @@ record DashboardJson(KvService service, OperatorServices operator) {
     json.set("balancers", JsonBody.of(snapshot.cluster().balancers()));
     json.set("hotSlots", JsonBody.of(HotSlot.listFrom(snapshot.cluster())));
     json.set("balancer", balancer(traffic));
+    operator.load().limits().ifPresent(own -> json.set("limits", limits(own)));
     // The sources list the balancers that reported their load, and those that did not.
     json.set("load", load(traffic).set("sources", JsonBody.of(traffic.clientLoad().sources())));
     // Refusals are records of Redis commands that exceeded a limit. They contain key names, so they
     // are redacted per reader and are not in the status snapshot, which all readers share.
     var refusals = operator.load().limitRefusals(reader);
+    var nearlyFull = operator.load().nearlyFull();
     Diagnosis diagnosis =
-        refusals.isEmpty()
+        refusals.isEmpty() && nearlyFull.isEmpty()
             ? snapshot.diagnosis()
-            : snapshot.cluster().withRefusals(refusals).diagnosis();
+            : snapshot.cluster().withRefusals(refusals).withNearlyFull(nearlyFull).diagnosis();
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
     json.set("findings", findings(diagnosis));
@@ -99,6 +102,19 @@ record DashboardJson(KvService service, OperatorServices operator) {
       json.set("sites", JsonBody.of(overview.sites()));
       json.set("roundTrips", JsonBody.of(overview.roundTrips()));
     }
+  }
+
+  private static ObjectNode limits(LimitMonitor monitor) {
+    ObjectNode json = JsonBody.object().put("balancer", monitor.balancer());
+    ArrayNode uses = json.putArray("uses");
+    for (LimitMonitor.Sample sample : monitor.samples()) {
+      uses.add(
+          ((ObjectNode) JsonBody.of(sample.use()))
+              .put("limit", sample.limit())
+              .put("cache", sample.kind() == LimitMonitor.Kind.CACHE)
+              .put("nearlyFull", sample.isNearlyFull()));
+    }
+    return json;
   }
 
   static ArrayNode findings(Diagnosis diagnosis) {

@@ -80,7 +80,9 @@ public final class StatusController {
     // The findings (diagnosed problems) also cover Redis commands that were recently rejected for
     // exceeding a limit.
     var refusals = operator.load().limitRefusals(request.permit().permissions());
-    json.set("findings", DashboardJson.findings(cluster.withRefusals(refusals).diagnosis()));
+    ClusterView limited =
+        cluster.withRefusals(refusals).withNearlyFull(operator.load().nearlyFull());
+    json.set("findings", DashboardJson.findings(limited.diagnosis()));
     // KV groups store keys by slot, unlike the groups for metadata and etcd's API.
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {

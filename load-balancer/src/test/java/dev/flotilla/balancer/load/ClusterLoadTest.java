@@ -21,7 +21,9 @@ import dev.flotilla.control.load.TopReport;
 import dev.flotilla.proto.health.v1.HotSlotReport;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.load.v1.LoadQuery;
+import dev.flotilla.proto.load.v1.NearlyFullLimit;
 import dev.flotilla.slot.Slots;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -171,6 +173,26 @@ final class ClusterLoadTest {
         ClusterView.EMPTY.withRefusals(one.load.limitRefusals(reader)).diagnosis();
     assertThat(diagnosis.isServing()).isTrue();
     return diagnosis.findings().stream().map(Finding::text).toList();
+  }
+
+  @Test
+  void nearlyFullLimitReachesOtherBalancersUntilItsReportsEnd() {
+    LimitMonitor limits = new LimitMonitor(new SimpleMeterRegistry()).named("b2");
+    limits.add("waiting", LimitMonitor.Kind.HELD, () -> LimitUse.of(9, 10));
+    two.load.monitor(limits);
+
+    pass(6, two, one);
+    assertThat(one.load.nearlyFull())
+        .extracting(NearlyFullLimit::getBalancer)
+        .containsExactly("b2");
+    assertThat(two.load.nearlyFull()).isEqualTo(one.load.nearlyFull());
+
+    pass(5, one);
+    assertThat(one.load.nearlyFull()).isEmpty();
+
+    boards.running.clear();
+    pass(1, two);
+    assertThat(two.load.nearlyFull()).hasSize(1);
   }
 
   @Test
