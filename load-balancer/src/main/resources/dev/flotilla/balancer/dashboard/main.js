@@ -26,6 +26,7 @@ import { hasLevel, session, showLogIn, startSession } from './session.js';
 import { SharesView } from './shares.js';
 import { startShortcuts } from './shortcuts.js';
 import { drawBalancers } from './balancers.js';
+import { drawLimits } from './limits.js';
 import { drawSites } from './sites.js';
 import { SizesView } from './sizes.js';
 import { slowPage } from './slow.js';
@@ -110,6 +111,7 @@ function drawAll() {
     }
     wantedGroup = null;
     draw('balancers', () => drawBalancers(snapshot));
+    draw('limits', () => drawLimits(snapshot));
     draw('sites', () => drawSites(snapshot));
     draw('nodes', () => nodes.update(snapshot));
     draw('placement', () => placement.update(snapshot));

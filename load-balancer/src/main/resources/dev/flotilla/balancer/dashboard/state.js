@@ -23,6 +23,7 @@ const MAX_BALANCERS = 256;
 const MAX_SITES = 64;
 const MAX_STEPS = 100;
 const MAX_TARGETS = 64;
+const MAX_LIMITS = 64;
 
 const ROLES = new Set([
   'LEADER',
@@ -264,6 +265,7 @@ export function normalise(raw) {
     spareNodes: texts(from.spareNodes),
     nodes: array(from.nodes, MAX_NODES).map(node),
     balancers: array(from.balancers, MAX_BALANCERS).map(balancer),
+    limits: limits(from.limits),
     sites: array(from.sites, MAX_SITES).map(site),
     roundTrips: array(from.roundTrips, MAX_SITES * MAX_SITES).map(object),
     placement: placement(from.placement),
@@ -278,6 +280,21 @@ export function normalise(raw) {
       .sort((a, b) => a.id - b.id),
     load: load(from.load),
   };
+}
+
+function limits(raw) {
+  const from = object(raw);
+  const uses = array(from.uses, MAX_LIMITS).map(object).map((use) => ({
+    limit: text(use.limit) ?? '?',
+    used: number(use.used) ?? 0,
+    max: number(use.max) || 1,
+    caller: text(use.caller),
+    callerUsed: number(use.callerUsed),
+    callerMax: number(use.callerMax),
+    cache: use.cache === true,
+    nearlyFull: use.nearlyFull === true,
+  }));
+  return { balancer: text(from.balancer) ?? '', uses };
 }
 
 /** The operations of all balancers, as their callers have sent them. */

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.memory.Account;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
 import dev.flotilla.system.cluster.SuiteSecurity;
@@ -43,6 +44,11 @@ final class DashboardSitesIT {
               .singleElement()
               .asString()
               .contains("up", "HTTP " + cluster.config().balancer().advertise()));
+      soon(() ->
+          assertThat(window.rows("#limits-memory li, #limits-caches li"))
+              .hasSize(Account.values().length)
+              .allSatisfy(account -> assertThat(account).containsPattern(" of [\\d.]+ [MG]iB")));
+      assertThat(window.rows("#limits-counts li")).anyMatch(row -> row.contains("0 of 40,000"));
 
       run("placement pause");
       run("placement set sites=east,central,west");

@@ -1,0 +1,46 @@
+// The limits of the balancer that serves this page, each with a bar of its use.
+
+import { byId, h, icon, reconcile, setAttr, setText, show } from './dom.js';
+import { integer, size } from './format.js';
+
+const MEMORY = 'memory_';
+
+const TITLES = {
+  operations: 'Operations in flight',
+  waiting: 'Watches and waiting calls',
+  http_connections: 'HTTP connections',
+  redis_connections: 'Redis connections',
+};
+
+function row({ limit }) {
+  const isMemory = limit.startsWith(MEMORY);
+  const amount = isMemory ? size : integer;
+  const title = isMemory ? limit.slice(MEMORY.length) : (TITLES[limit] ?? limit);
+  const warning = h('span', { class: 'limit-warning' }, icon('warn'), ' nearly full');
+  const figure = h('strong');
+  const bar = h('progress', { max: '1', 'aria-label': `Use of ${title}` });
+  const note = h('span', { class: 'note' });
+  const root = h('li', { 'data-limit': limit }, h('span', {}, title, ' ', warning), figure, bar, note);
+
+  function update({ used, max, caller, callerUsed, callerMax, nearlyFull }) {
+    show(warning, nearlyFull);
+    setAttr(root, 'data-warn', nearlyFull ? 'yes' : null);
+    setText(figure, `${amount(used)} of ${amount(max)}`);
+    setAttr(bar, 'value', Math.min(1, used / max).toFixed(3));
+    setText(note, caller === null ? '' : `${caller} holds ${amount(callerUsed)} of ${amount(callerMax)}`);
+  }
+
+  return { root, update };
+}
+
+function listOf({ limit, cache }) {
+  return cache ? 'caches' : limit.startsWith(MEMORY) ? 'memory' : 'counts';
+}
+
+export function drawLimits({ limits: { balancer, uses } }) {
+  show(byId('limits'), uses.length > 0);
+  setText(byId('limits-title'), `Limits of balancer ${balancer}`);
+  for (const id of ['memory', 'caches', 'counts']) {
+    reconcile(byId(`limits-${id}`), uses.filter((use) => listOf(use) === id), ({ limit }) => limit, row);
+  }
+}
