@@ -39,7 +39,7 @@ function listOf({ limit, cache }) {
 
 export function drawLimits({ limits: { balancer, uses } }) {
   show(byId('limits'), uses.length > 0);
-  setText(byId('limits-title'), `Limits of balancer ${balancer}`);
+  setText(byId('limits-title'), `Limits of ${balancer}`);
   for (const id of ['memory', 'caches', 'counts']) {
     reconcile(byId(`limits-${id}`), uses.filter((use) => listOf(use) === id), ({ limit }) => limit, row);
   }
