@@ -2,6 +2,9 @@ package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.AdmissionLimits;
+import dev.flotilla.balancer.load.LimitMonitor;
+import dev.flotilla.balancer.load.LimitUse;
+import dev.flotilla.control.load.NearlyFullLimits;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.netty.channel.Channel;
@@ -105,6 +108,14 @@ public final class HttpConnections implements AutoCloseable {
     Optional.ofNullable(options.credentials())
         .ifPresent(credentials ->
             credentials.addCheckListener(() -> connections.forEach(credentials::closeIfInvalid)));
+    admission
+        .limitMonitor()
+        .add(NearlyFullLimits.HTTP_CONNECTIONS, LimitMonitor.Kind.HELD, this::use);
+  }
+
+  private LimitUse use() {
+    return LimitUse.ofConnections(
+        new HashMap<>(countByAddress), MAX_CONNECTIONS, MAX_CALLER_CONNECTIONS, proxies);
   }
 
   void countIfRefusal(int status) {

@@ -2,6 +2,9 @@ package dev.flotilla.balancer.redis;
 
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.cache.CacheLoop;
+import dev.flotilla.balancer.load.LimitMonitor;
+import dev.flotilla.balancer.load.LimitUse;
+import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.SharedBuffers;
 import dev.flotilla.proto.level.Levels;
@@ -86,6 +89,23 @@ final class RedisClients {
     this.memoryQueues = new ConnectionMemory.Queues(pool);
     this.broadcasts = new SharedBuffers<>(pool, messages -> messages.heapBytes);
     this.startNanos = host.nanoTime();
+    host.admission()
+        .limitMonitor()
+        .add(NearlyFullLimits.REDIS_CONNECTIONS, LimitMonitor.Kind.HELD, this::use);
+  }
+
+  private LimitUse use() {
+    Map<String, Integer> counts;
+    synchronized (countByAddress) {
+      counts = new HashMap<>(countByAddress);
+    }
+    return LimitUse.ofConnections(
+        counts, maxConnections(), maxPerAddress(), options.sharedPortOptions().proxies());
+  }
+
+  /** One address may use only a fraction of the connections, unless it is a configured proxy. */
+  private int maxPerAddress() {
+    return Math.max(1, maxConnections() / AdmissionLimits.CALLER_SHARE);
   }
 
   RedisHost host() {
@@ -181,11 +201,9 @@ final class RedisClients {
   }
 
   private boolean tryRegister(String address, int anonymous) {
-    // One address may use only a fraction of the connections, unless it is a configured proxy.
-    int maxPerAddress = Math.max(1, maxConnections() / AdmissionLimits.CALLER_SHARE);
     synchronized (countByAddress) {
       boolean exceedsAddressLimit =
-          countByAddress.getOrDefault(address, 0) >= maxPerAddress
+          countByAddress.getOrDefault(address, 0) >= maxPerAddress()
               && !options.sharedPortOptions().proxies().contains(address);
       if (exceedsAddressLimit
           || anonymousCount + anonymous > maxConnections() / 2
