@@ -4,6 +4,8 @@ import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.MemoryPool.Reservation;
+import io.netty.channel.Channel;
+import java.net.InetSocketAddress;
 import java.util.function.BooleanSupplier;
 
 /**
@@ -38,13 +40,19 @@ public final class ConnectionBuffers {
   public ConnectionBuffers(
       AdmissionControl admission,
       Holdings holdings,
+      Channel channel,
       int idleBytes,
       Runnable evict,
       BooleanSupplier isLastResort) {
     this.pool = admission.memory;
+    String address =
+        channel.remoteAddress() instanceof InetSocketAddress remote
+            ? remote.getAddress().getHostAddress()
+            : null;
     this.idleBytes = admission.connections.incrementAndGet() > FREE_CONNECTIONS ? idleBytes : 0;
     holdings.onClose(admission.connections::decrementAndGet);
-    this.heap = holdings.add(pool.open(Account.CONNECTIONS).evictWith(evict, isLastResort));
+    this.heap =
+        holdings.add(pool.open(Account.CONNECTIONS, address).evictWith(evict, isLastResort));
     this.socket = holdings.add(pool.open(Account.SOCKETS));
     setHeapBytes(0);
   }

@@ -26,7 +26,12 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   HttpMemory(AdmissionControl admission, Holdings holdings, Channel channel) {
     this.buffers =
         new ConnectionBuffers(
-            admission, holdings, ConnectionBuffers.IDLE_BYTES, channel::close, () -> false);
+            admission,
+            holdings,
+            channel,
+            ConnectionBuffers.IDLE_BYTES,
+            channel::close,
+            () -> false);
   }
 
   @Override

@@ -119,10 +119,16 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     this.loop = loop;
     this.clients = clients;
     this.service = service;
-    this.quota = holdings.add(new ConnectionQuota(admission, RedisClients.hostOf(channel)));
+    String host = RedisClients.hostOf(channel);
+    this.quota = holdings.add(new ConnectionQuota(admission, host));
     ConnectionBuffers buffers =
         new ConnectionBuffers(
-            admission, holdings, ConnectionBuffers.IDLE_BYTES, this::evict, this::isNoEvict);
+            admission,
+            holdings,
+            channel,
+            ConnectionBuffers.IDLE_BYTES,
+            this::evict,
+            this::isNoEvict);
     this.reader = new CommandReader(clients.inputLimits());
     this.writer = new ReplyWriter(channel, clients, buffers, this::scheduleProcessing);
     this.refusedPipeline =
@@ -136,9 +142,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     ClientIdentity identity = new ClientIdentity(admission, quota, tls, clients.isAnonymous(port));
     SessionContext sessions = service.sessionContextOf(loop);
     this.client = new RedisClient(clients.nextId(), this, loop, channel, identity, sessions, port);
-    this.memory =
-        new ConnectionMemory(
-            clients.memoryQueues, holdings, new HeldMemory(client, quota, reader, writer, buffers));
+    HeldMemory held = new HeldMemory(client, quota, reader, writer, buffers);
+    this.memory = new ConnectionMemory(clients.memoryQueues, holdings, host, held);
     this.intake = new CommandIntake(client, clients, service, quota, memory, reader);
     this.timeouts = new ConnectionTimeouts(client, reader, writer, memory, intake, now());
     loop.add(this);

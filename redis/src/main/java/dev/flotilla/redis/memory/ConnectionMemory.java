@@ -96,15 +96,16 @@ public final class ConnectionMemory {
   private final Turn retryTurn;
   private long droppedReplyBytes;
 
-  public ConnectionMemory(Queues queues, Holdings holdings, Connection connection) {
+  public ConnectionMemory(Queues queues, Holdings holdings, String address, Connection connection) {
     this.connection = connection;
     this.queues = queues;
     this.pool = queues.pool;
     this.overdraft =
         holdings.add(
-            pool.open(Account.OVERDRAFT).evictWith(connection::evict, connection::isNoEvict));
-    this.largeInput = holdings.add(pool.open(Account.LARGE));
-    this.largeReplies = holdings.add(pool.open(Account.LARGE));
+            pool.open(Account.OVERDRAFT, address)
+                .evictWith(connection::evict, connection::isNoEvict));
+    this.largeInput = holdings.add(pool.open(Account.LARGE, address));
+    this.largeReplies = holdings.add(pool.open(Account.LARGE, address));
     this.smallTurn = holdings.add(queues.smallInputs.newTurn());
     this.largeTurn = holdings.add(pool.largeTurns().newTurn());
     this.retryTurn = holdings.add(queues.readRetries.newTurn());

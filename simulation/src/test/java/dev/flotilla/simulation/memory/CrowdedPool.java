@@ -114,7 +114,7 @@ final class CrowdedPool {
 
     Client(String caller) {
       share = holdings.add(pool.open(Account.REQUESTS, caller));
-      memory = new ConnectionMemory(queues, holdings, this);
+      memory = new ConnectionMemory(queues, holdings, caller, this);
     }
 
     private void later(Runnable step) {

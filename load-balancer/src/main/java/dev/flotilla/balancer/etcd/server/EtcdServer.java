@@ -133,7 +133,8 @@ public final class EtcdServer implements AutoCloseable {
     Holdings holdings = new Holdings();
     channel.closeFuture().addListener(_ -> holdings.close());
     var _ =
-        new ConnectionBuffers(admission, holdings, CONNECTION_BYTES, channel::close, () -> false);
+        new ConnectionBuffers(
+            admission, holdings, channel, CONNECTION_BYTES, channel::close, () -> false);
   }
 
   public int port() {
