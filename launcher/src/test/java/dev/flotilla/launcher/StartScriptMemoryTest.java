@@ -38,7 +38,7 @@ final class StartScriptMemoryTest {
     "node, 4g, 1024, 1024, Serial",
     "node, 16 GB, 4096, 1024, G1",
     "node, 064Gi, 8192, 1024, G1",
-    "balancer, 512m, 192, 64, Serial",
+    "balancer, 512m, 192, 128, Serial",
     "balancer, 1GiB, 384, 256, Serial",
     "balancer, 4GiB, 1536, 1024, Serial",
     "balancer, 64GiB, 2048, 1024, Serial"

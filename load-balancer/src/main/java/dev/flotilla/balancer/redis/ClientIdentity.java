@@ -123,6 +123,12 @@ final class ClientIdentity {
     certificate = CertificateCheck.principal(session);
   }
 
+  /** Writes to the audit trail that the connection may not read or write a key. */
+  void logDenial(ByteString key, boolean write) {
+    Permit permit = permit();
+    permit.audit().logDenial(permit.caller(), write ? "redis write" : "redis read", List.of(key));
+  }
+
   /** Returns the admission permit for the connection's principal under the current access rules. */
   @SuppressWarnings("ReferenceEquality") // identity comparison is intended
   Permit permit() {

@@ -59,6 +59,11 @@ enum CloseReason {
     this.text = text;
   }
 
+  /** Whether the client has not read its replies in time. */
+  boolean isUnread() {
+    return this == REPLIES_UNREAD || this == LARGE_REPLIES_UNREAD;
+  }
+
   /** Returns the error reply for the first command that will not be executed. */
   Reply errorReply() {
     return Reply.error("ERR the connection is closed, because " + text);

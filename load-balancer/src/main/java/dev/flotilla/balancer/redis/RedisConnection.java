@@ -3,7 +3,6 @@ package dev.flotilla.balancer.redis;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.ConnectionBuffers;
-import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.redis.command.CommandSpec;
@@ -330,8 +329,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
 
   @Override
   public void onDenied(ByteString key, boolean write) {
-    Permit permit = client.identity.permit();
-    permit.audit().logDenial(permit.caller(), write ? "redis write" : "redis read", List.of(key));
+    client.identity.logDenial(key, write);
   }
 
   @Override
@@ -408,7 +406,6 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
         Reply.error((mayRetry ? "TRYAGAIN " : "ERR ") + CommandIntake.NO_MEMORY_FOR_REPLY);
     writer.replaceLast(client.version, error);
     if (mayRetry) {
-
       refusedPipeline.begin();
     }
     return error;
@@ -518,13 +515,12 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       return;
     }
     CloseReason reason = timeouts.check(now);
-    boolean isUnread =
-        reason == CloseReason.REPLIES_UNREAD || reason == CloseReason.LARGE_REPLIES_UNREAD;
+    boolean isOpen = state == State.OPEN;
     if (reason == CloseReason.SLOW_COMMAND) {
-      if (state == State.OPEN) {
+      if (isOpen) {
         fail(Reply.error("ERR Protocol error: the command arrived too slowly"), reason);
       }
-    } else if (reason != null && isUnread && state == State.OPEN && !reader.isBetweenCommands()) {
+    } else if (reason != null && reason.isUnread() && isOpen && !reader.isBetweenCommands()) {
       // The client may be stuck writing. Discarding its input gives it one more chance to read.
       writer.extendDeadline(now);
       fail(reason.errorReply(), reason);
@@ -595,11 +591,10 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   @Override
   public void close(@Nullable CloseReason reason) {
     recordCloseReason(reason);
-    if (state == State.CLOSED) {
-      return;
+    if (state != State.CLOSED) {
+      state = State.CLOSED;
+      holdings.close();
+      channel.close();
     }
-    state = State.CLOSED;
-    holdings.close();
-    channel.close();
   }
 }
