@@ -188,7 +188,7 @@ public final class Network implements AutoCloseable {
   }
 
   private static int defaultMaxConnections() {
-    return (int) Math.clamp(maxDescriptors() / 4, MIN_CONNECTIONS, MAX_CONNECTIONS);
+    return Math.clamp(maxDescriptors() / 4, MIN_CONNECTIONS, MAX_CONNECTIONS);
   }
 
   /** Returns how many files and sockets this process may open. */

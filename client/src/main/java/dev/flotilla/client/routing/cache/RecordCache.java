@@ -109,7 +109,7 @@ final class RecordCache {
   /** Creates a cache that uses up to a quarter of {@code maxBytes} for its index. */
   RecordCache(long maxBytes) {
     maxSlots =
-        (int) Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), INITIAL_SLOTS, 1 << 26);
+        Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), INITIAL_SLOTS, 1 << 26);
     long ringBytes = maxBytes - (long) maxSlots * SLOT_BYTES;
     segments = new ByteBuffer[Math.clamp(ringBytes / SEGMENT_BYTES, MIN_SEGMENTS, 1 << 20)];
     maxSegments = segments.length;
