@@ -158,6 +158,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   protected void beginEntry(CommittedEntry entry) {
     state().watchHistory().begin(entry.index());
+    if (entry.term() == applied().term()) {
+      state().reservations().releaseExpired(entry.stampMillis());
+    } else {
+      state().reservations().clear(); // they were those of an earlier leader
+    }
     // Records whose expiry sweep() has deferred return to the expiry index once their slots have
     // stopped migrating.
     state().deferredExpiry().reinsert(expiry());
@@ -233,6 +238,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected byte[] executeQuery(byte[] query, long groupMillis) {
+    state().reservations().releaseExpired(groupMillis);
     byte[] shared = largeValues.page(pageOwner, applied().index(), query);
     if (shared != null) {
       return shared;
@@ -247,7 +253,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected void onClosed() {
-    state().reservations().close();
+    state().reservations().clear();
   }
 
   /**
@@ -258,6 +264,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   public byte[] queryOwn(byte[] query, long groupMillis) {
     checkUsable();
+    state().reservations().releaseExpired(groupMillis);
     MoveQuery move = Messages.parse(MoveQuery.parser(), query);
     return move == null || move.getOpCase() == MoveQuery.OpCase.OP_NOT_SET
         ? queries.execute(query, /* fromNode= */ true, groupMillis).toByteArray()

@@ -18,7 +18,8 @@ public final class LargeValues {
   /** The minimum budget, which retains a value while two more of the maximum size are written. */
   private static final long MIN_BYTES = 3L * ValueLimits.MAX_BYTES;
 
-  private static final int MIN_LARGE_BYTES = 16 << 10;
+  private static final int MIN_LARGE_BYTES = 4 << 10;
+  private static final int MIN_SHARED_PAGE_BYTES = 16 << 10;
 
   /** Wraps a value in a reference that may be cleared when the process runs short of memory. */
   @FunctionalInterface
@@ -56,7 +57,7 @@ public final class LargeValues {
 
   /** Keeps the last large page, so that all watchers of one write get the same array. */
   void offerPage(Object owner, long index, byte[] query, byte[] result) {
-    if (result.length > MIN_LARGE_BYTES) {
+    if (result.length > MIN_SHARED_PAGE_BYTES) {
       lastPage = new Page(owner, index, query, result);
     }
   }

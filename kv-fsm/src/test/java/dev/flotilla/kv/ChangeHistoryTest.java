@@ -128,6 +128,19 @@ class ChangeHistoryTest {
   }
 
   @Test
+  void theSmallestHistoryKeepsAnEntryWithSeveralMediumValues() {
+    ChangeHistory smallest = new ChangeHistory(32 << 10, new LargeValues(0));
+    smallest.begin(1);
+    for (String key : List.of("a", "b", "c")) {
+      ByteString value = ByteString.copyFrom(new byte[12_000]);
+      smallest.put(KeyCodec.dataKey(0, ByteString.copyFromUtf8(key)), 1, value);
+    }
+
+    ReadEvents fromStart = ReadEvents.newBuilder().setRevision(1).build();
+    assertThat(smallest.read(fromStart).getEvents().getEventsCount()).isEqualTo(3);
+  }
+
+  @Test
   void theWatchersOfALargeValueShareOneResultUntilTheNextEntry() {
     ReadEvents.Builder events =
         ReadEvents.newBuilder().setRevision(replica.machine.applied().index() + 1);

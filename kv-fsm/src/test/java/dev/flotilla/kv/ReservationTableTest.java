@@ -75,6 +75,22 @@ final class ReservationTableTest {
   }
 
   @Test
+  void anAbandonedReservationEndsWithTheNextEntryOrQuery() {
+    List<Runnable> uses =
+        List.of(
+            () -> replica.apply(put("x", "v")), () -> replica.query(Query.getDefaultInstance()));
+    for (Runnable use : uses) {
+      claim(OLD, "k");
+      replica.waitMillis(1_000);
+      assertThat(replica.machine.screensCommands()).isTrue();
+
+      use.run();
+
+      assertThat(replica.machine.screensCommands()).isFalse();
+    }
+  }
+
+  @Test
   void aBatchThatKeepsTryingClaimsForLongerButDoesNotProlongOthers() {
     claim(OLD, "k");
     replica.waitMillis(5_000);

@@ -67,7 +67,7 @@ final class StartScriptMemoryTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"512MiB, 192, 64", "1GiB, 512, 256", "2GiB, 1024, 512", "64GiB, 10240, 1024"})
+  @CsvSource({"512MiB, 192, 128", "1GiB, 512, 256", "2GiB, 1024, 512", "64GiB, 10240, 1024"})
   void upFollowsTheVariable(String memory, int heap, int direct) throws Exception {
     for (String flag : List.of("--fresh", "--single")) {
       assertThat(script.start(Map.of("FLOTILLA_MEMORY", memory), "up", flag).lines())
@@ -91,12 +91,13 @@ final class StartScriptMemoryTest {
   @ParameterizedTest
   @ValueSource(strings = {"up", "node", "balancer"})
   void aServerThatRunsOutOfMemorySaysSoInItsLog(String command) throws Exception {
-    Path log = script.file("my data/logs/n1.log", "");
+    Path log = script.file("logs/my data/elsewhere/n1.log", "");
+    Path rocksDbLog = script.file("logs/my data/n1/000004.log", "");
     script.program(
         "bin/java",
         """
         #!/usr/bin/env bash
-        exec 3>>"$LOG"
+        exec 3>>"$LOG" 4>>"${LOG%%.log}.audit.jsonl" 5>>"$ROCKSDB_LOG"
         for option; do [[ "$option" != -XX:*OutOfMemoryError* ]] || options+=("$option"); done
         exec "$REAL_JAVA" "${options[@]}" -Xmx16m -cp "$CLASSES" '%s'
         """
@@ -106,12 +107,14 @@ final class StartScriptMemoryTest {
         script.start(
             Map.of(
                 "LOG", log.toString(),
+                "ROCKSDB_LOG", rocksDbLog.toString(),
                 "REAL_JAVA", System.getProperty("java.home") + "/bin/java",
                 "CLASSES", Path.of("target/test-classes").toAbsolutePath().toString()),
             command);
 
     assertThat(started.exitCode()).isEqualTo(3);
     assertThat(log).content().contains(" ERROR ", "event=out-of-memory", "FLOTILLA_MEMORY");
+    assertThat(rocksDbLog).isEmptyFile();
   }
 
   static final class ExhaustHeap {

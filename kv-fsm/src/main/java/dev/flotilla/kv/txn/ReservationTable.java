@@ -178,12 +178,19 @@ public final class ReservationTable {
     return false;
   }
 
-  /** Releases all reservations. */
-  public synchronized void close() {
-    expire(Long.MAX_VALUE);
+  /** Releases the reservations that have expired, so that other groups can use their memory. */
+  public void releaseExpired(long nowMillis) {
+    if (!isEmpty) {
+      expire(nowMillis);
+    }
   }
 
-  private void expire(long nowMillis) {
+  /** Releases all reservations. */
+  public void clear() {
+    releaseExpired(Long.MAX_VALUE);
+  }
+
+  private synchronized void expire(long nowMillis) {
     while (!holders.isEmpty() && holders.firstEntry().getValue().expiresAtMillis <= nowMillis) {
       remove(holders.firstEntry().getKey());
     }

@@ -8,21 +8,26 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * <p>The <i>resident</i> accounts hold what a replica needs while it is open. The others are
  * <i>queues</i>, and share what the resident ones leave. Nothing waits for memory while it holds
  * some: a request is refused, a peer's message is dropped and sent again, and a committed entry
- * stays on the disk. What clients can hold without making progress is limited to two thirds of the
- * queues' memory, so entries can always be replicated and applied.
+ * stays on the disk. Whatever clients hold, the overdraft leaves room to replicate and apply one
+ * entry.
  */
 public final class NodeMemory {
-  /** The least memory of the queues. A third of it fits the largest entry with its batch. */
+  /** The least memory of the queues. {@link Account#REQUESTS} must fit the largest request. */
   private static final long MIN_QUEUE_BYTES = 18L << 20;
 
   /**
    * The amount by which the queues may exceed their limit. It is for small messages, so that large
-   * ones cannot delay a heartbeat or a bystander, and for one entry that is being applied.
+   * ones cannot delay a heartbeat or a bystander, and for one entry that is being replicated or
+   * applied.
    */
   public static final long OVERDRAFT_BYTES = 8L << 20;
 
   private static final long CLIENT_OVERDRAFT_BYTES = 1 << 20;
   private static final int SMALL_BYTES = 16 << 10;
+
+  /** A holder that has more than this gets no overdraft, so that it cannot use up the others'. */
+  private static final int SMALL_HOLDER_BYTES = 64 << 10;
+
   private static final Account[] ACCOUNTS = Account.values();
 
   /** A use of memory, with the part of the queues' memory that it may take. */
@@ -114,10 +119,15 @@ public final class NodeMemory {
    */
   public boolean tryReserve(Account queue, long bytes, long heldBytes) {
     boolean isPeer = queue == Account.PEERS_IN || queue == Account.PEERS_OUT;
-    long overdraft = isPeer ? OVERDRAFT_BYTES : CLIENT_OVERDRAFT_BYTES;
+    long leastFree = heldBytes;
+    if (bytes <= SMALL_BYTES && heldBytes < SMALL_HOLDER_BYTES) {
+      leastFree = isPeer ? -OVERDRAFT_BYTES : -CLIENT_OVERDRAFT_BYTES;
+    } else if (isPeer && used(queue) < SMALL_HOLDER_BYTES) {
+      leastFree = CLIENT_OVERDRAFT_BYTES - OVERDRAFT_BYTES; // the rest is for heartbeats
+    }
     // Counting first keeps concurrent callers within the limit.
     add(queue, bytes);
-    if (free(queue) >= (bytes <= SMALL_BYTES ? -overdraft : heldBytes)) {
+    if (free(queue) >= leastFree) {
       return true;
     }
     release(queue, bytes);

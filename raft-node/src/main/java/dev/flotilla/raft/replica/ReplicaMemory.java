@@ -24,7 +24,7 @@ final class ReplicaMemory {
 
   /**
    * Returns whether another page of entries may be read for the applier. A replica whose state
-   * machine is stuck takes no more than it leaves to the others.
+   * machine is stuck stops once it holds as much as is free.
    */
   boolean mayApply() {
     return pool.used(Account.APPLY) == 0

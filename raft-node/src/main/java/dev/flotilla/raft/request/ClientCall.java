@@ -152,7 +152,7 @@ public final class ClientCall {
     }
     body = null;
     if (bytes > OVERHEAD_BYTES && inflight != null && !answered) {
-      inflight.memory().release(account(), bytes);
+      inflight.release(account(), bytes);
       reservedBytes -= bytes;
     }
     return taken;
@@ -166,7 +166,7 @@ public final class ClientCall {
     if (!limit.tryAdd(bytes, account() == Account.WAITING_READS)) {
       return false;
     }
-    if (!limit.memory().tryReserve(account(), OVERHEAD_BYTES + bytes)) {
+    if (!limit.tryReserve(account(), OVERHEAD_BYTES + bytes, internal)) {
       limit.remove(bytes);
       return false;
     }
@@ -220,7 +220,7 @@ public final class ClientCall {
     body = null; // a list of pending calls may keep this one for longer
     if (inflight != null) {
       inflight.remove(bytes);
-      inflight.memory().release(account(), reservedBytes);
+      inflight.release(account(), reservedBytes);
     }
     if (replyFields != null && reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
       reply.mergeFrom(replyFields);

@@ -1,6 +1,7 @@
 package dev.flotilla.raft.request;
 
 import dev.flotilla.raft.env.NodeMemory;
+import dev.flotilla.raft.env.NodeMemory.Account;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 
@@ -36,6 +37,8 @@ public final class InflightLimit {
   public final class Share {
     private final AtomicInteger requests = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
+    private final AtomicLong requestHeapBytes = new AtomicLong();
+    private final AtomicLong waitingHeapBytes = new AtomicLong();
 
     /**
      * Admits a request if it fits. The request is counted before the check, so that concurrent
@@ -64,8 +67,27 @@ public final class InflightLimit {
       usedBytes.addAndGet(-cost);
     }
 
-    NodeMemory memory() {
-      return memory;
+    /**
+     * Counts a request's memory in the node's pool. A group leaves as much of an account free as it
+     * holds, and the control plane's requests always fit.
+     */
+    boolean tryReserve(Account account, int size, boolean isInternal) {
+      if (isInternal) {
+        memory.add(account, size);
+      } else if (!memory.tryReserve(account, size, heldIn(account).get())) {
+        return false;
+      }
+      heldIn(account).addAndGet(size);
+      return true;
+    }
+
+    void release(Account account, int size) {
+      heldIn(account).addAndGet(-size);
+      memory.release(account, size);
+    }
+
+    private AtomicLong heldIn(Account account) {
+      return account == Account.WAITING_READS ? waitingHeapBytes : requestHeapBytes;
     }
 
     public int requests() {

@@ -6,6 +6,8 @@ import dev.flotilla.raft.env.NodeMemory.Account;
 import java.util.Arrays;
 import java.util.List;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class NodeMemoryTest {
   private static final int MIB = 1 << 20;
@@ -25,11 +27,14 @@ final class NodeMemoryTest {
   void whateverClientsHoldTheLargestEntryCanBeReplicated() {
     for (Account account : List.of(Account.REQUESTS, Account.WAITING_READS, Account.RESERVATIONS)) {
       fill(account, 20 << 10);
+      fill(account, 300);
     }
-    for (Account account : List.of(Account.PEERS_IN, Account.PEERS_OUT, Account.SNAPSHOTS)) {
-      assertThat(memory.tryReserve(account, 5 * MIB)).isTrue();
-      memory.release(account, 5 * MIB);
+    for (Account account : List.of(Account.PEERS_IN, Account.PEERS_OUT)) {
+      assertThat(memory.tryReserve(account, 7 * MIB)).isTrue();
+      assertThat(memory.tryReserve(account, 100)).as("a heartbeat").isTrue();
+      memory.release(account, 7 * MIB + 100);
     }
+    assertThat(memory.tryReserve(Account.SNAPSHOTS, MIB)).isTrue();
   }
 
   @Test
@@ -42,11 +47,12 @@ final class NodeMemoryTest {
         .isLessThanOrEqualTo(memory.queueLimit() + NodeMemory.OVERDRAFT_BYTES);
   }
 
-  @Test
-  void aPeerThatDoesNotReadLeavesHalfToTheOthers() {
+  @ParameterizedTest
+  @ValueSource(ints = {1 << 10, MIB})
+  void aPeerThatDoesNotReadLeavesHalfToTheOthers(int messageBytes) {
     long held = 0;
-    while (memory.tryReserve(Account.PEERS_OUT, MIB, held)) {
-      held += MIB;
+    while (memory.tryReserve(Account.PEERS_OUT, messageBytes, held)) {
+      held += messageBytes;
     }
     assertThat(held).isEqualTo(memory.queueLimit() / 2);
   }

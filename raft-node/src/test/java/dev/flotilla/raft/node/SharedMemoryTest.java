@@ -92,20 +92,24 @@ final class SharedMemoryTest {
   /** Sends as many reads of a later entry as the group's mailbox holds, with a long timeout. */
   private static RecordingClient watchInGreatNumbers(RuntimeCluster cluster) {
     RecordingClient watchers = new RecordingClient();
+    watchers.send(
+        cluster.nodes.get(1).assembly()::submit,
+        waitingReads(GROUP, 1, cluster.limits.maxQueuedRequests()));
+    cluster.run(10);
+    return watchers;
+  }
+
+  private static Request[] waitingReads(int group, int keyBytes, int count) {
     Request.Builder read =
         Request.newBuilder()
-            .setGroup(GROUP)
-            .setQuery(ByteString.copyFromUtf8("get a"))
+            .setGroup(group)
+            .setQuery(ByteString.copyFromUtf8("get " + "a".repeat(keyBytes)))
             .setConsistency(ReadConsistency.READ_CONSISTENCY_STALE)
             .setMinIndex(1_000)
             .setTimeoutMillis(600_000);
-    watchers.send(
-        cluster.nodes.get(1).assembly()::submit,
-        LongStream.range(0, cluster.limits.maxQueuedRequests())
-            .mapToObj(id -> read.setId(id).build())
-            .toArray(Request[]::new));
-    cluster.run(10);
-    return watchers;
+    return LongStream.range(0, count)
+        .mapToObj(id -> read.setId(id).build())
+        .toArray(Request[]::new);
   }
 
   @Test
@@ -115,6 +119,22 @@ final class SharedMemoryTest {
       watchInGreatNumbers(cluster);
 
       cluster.write("set a 1");
+    }
+  }
+
+  @Test
+  void theWaitingReadsOfOneGroupLeaveRoomForThoseOfAnother() throws IOException {
+    try (RuntimeCluster cluster = start(1, 2)) {
+      RuntimeCluster.Node node = cluster.nodes.get(1);
+      for (int bytes : new int[] {16_000, 100}) {
+        new RecordingClient().send(node.assembly()::submit, waitingReads(GROUP, bytes, 500));
+      }
+      cluster.run(10);
+
+      new RecordingClient().send(node.assembly()::submit, waitingReads(2, 100, 1_000));
+      cluster.run(10);
+
+      assertThat(node.assembly().metrics().groups().get(2).pendingRequests()).isEqualTo(1_000);
     }
   }
 
