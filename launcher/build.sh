@@ -65,9 +65,13 @@ check_jars() {
   if [[ "$(lines_of "$lib" <<<"$now")" == "$(lines_of "$lib" "$manifest")" ]]; then
     [[ "$now" == "$(<"$manifest")" ]] || status=1
   else
-    # The jars are new, perhaps from a plain run of Maven, so only times can tell.
+    # The jars are new, so only times can tell.
     # shellcheck disable=SC2086  # a list of paths without spaces
-    ! changed_since "$1" $inputs && ! edited_during_maven || status=1
+    ! changed_since "$1" $inputs || status=1
+    if [[ "$1" == "$lib" ]]; then # they come from a plain run of Maven
+      ! edited_during_maven || status=1
+      [[ ! -f "$manifest" || "$(uncleaned_inputs <"$manifest")" == "$(uncleaned_inputs <<<"$now")" ]] || status=1
+    fi
   fi
   if ((status == 0)) && [[ -f "$next" ]]; then
     echo "$now" >"$next.text" && touch -r "$next" "$next.text" && mv -f "$next.text" "$manifest"
@@ -76,13 +80,22 @@ check_jars() {
   return "$status"
 }
 
-# Whether a Java file is newer than its module's jar. Maven collects the jars last, and `mvn verify` takes minutes.
+# Maven keeps the output of deleted messages and resources. This prints the checksums of the first and the paths of the second.
+uncleaned_inputs() {
+  awk '/\.proto$/; /\/src\/main\/resources\// { print $3 }'
+}
+
+# Whether a module's jar is missing, or older than one of its inputs. Maven collects the jars last, and `mvn verify` takes minutes.
 edited_during_maven() {
-  local module jar
+  local module name jar
   for module in $modules; do
-    for jar in "$lib/flotilla-$module"{,-core}-[0-9]*.jar; do
-      [[ -z "$(find "$module/src/main" -name '*.java' -newer "$jar" -print -quit 2>/dev/null)" ]] || return 0
-    done
+    name="$lib/flotilla-${module//\//-}"
+    if jar=$(compgen -G "$name-[0-9]*.jar" || compgen -G "$name-core-[0-9]*.jar"); then
+      # shellcheck disable=SC2046  # a list of paths without spaces
+      [[ -z "$(find $(inputs_of "$module") -newer "$jar" -print -quit 2>/dev/null)" ]] || return 0
+    elif [[ "$program" != backup-plugins ]]; then # the plugins use the launcher's jars
+      return 0
+    fi
   done
   return 1
 }

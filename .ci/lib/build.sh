@@ -3,6 +3,7 @@
 
 readonly LOGS=target/ci
 readonly TEST_TIMES="$PWD/$LOGS/test-times.tsv"
+readonly FAILURE_MARK="$TEST_TIMES.failed" # TestReport creates it as soon as a test fails
 
 # The compiler runs inside Maven.
 maven() {
@@ -45,6 +46,7 @@ compile_with_checks() {
 run_tests() {
   local seconds=$1 module=$2 argument options=() classes=()
   shift 2
+  rm -f "$FAILURE_MARK"
   for argument in "$@"; do
     case "$argument" in
     -*) options+=("$argument") ;;

@@ -1,9 +1,11 @@
 package dev.flotilla.testing;
 
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.OutputStream;
 import java.io.PrintStream;
 import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
@@ -108,6 +110,7 @@ public final class TestReport implements TestExecutionListener {
           executionSkipped(test, result.getThrowable().map(Throwable::getMessage).orElse(""));
       case FAILED -> {
         count(test, counts -> counts.failed.incrementAndGet());
+        markFailure();
         out.println("--- output of " + test.getLegacyReportingName() + " and what ran before it");
         out.println(recent.take());
         out.println("--- end of the output of " + test.getLegacyReportingName());
@@ -122,6 +125,18 @@ public final class TestReport implements TestExecutionListener {
               counts.passed.get(),
               counts.failed.get(),
               counts.skipped.get()));
+    }
+  }
+
+  /** Tells {@code .ci/run} of a failure, even if it stops this JVM before the summary. */
+  private void markFailure() {
+    String file = System.getProperty("test.times");
+    if (file != null) {
+      try {
+        Files.writeString(Path.of(file + ".failed"), "");
+      } catch (IOException e) {
+        err.println("cannot record the failure: " + e);
+      }
     }
   }
 

@@ -129,6 +129,30 @@ final class GateTest {
   }
 
   @Test
+  void aStoppedSuiteFailsTheGateIfATestHasFailed() throws Exception {
+    SmallRepository repository = new SmallRepository(temp, AREA, "SlowIT 1 -");
+    repository.on("SlowIT", "touch ../target/ci/test-times.tsv.failed; exit 124");
+    repository.run("sed -i 's|seconds \\* 4 / 3|-9999|' .ci/run");
+
+    Ran ran = repository.run("SECONDS=1400 .ci/run selected");
+
+    assertThat(ran.exitCode()).as(ran.output()).isOne();
+    assertThat(ran.output()).contains("SlowIT failed");
+  }
+
+  @Test
+  void aStoppedSuiteFailsTheGateIfItHasTakenFarTooLong() throws Exception {
+    // With this negative usual time, any run is too long.
+    SmallRepository repository = new SmallRepository(temp, AREA, "HangingIT -100 -");
+    repository.on("HangingIT", "exec tail -f /dev/null");
+
+    Ran ran = repository.run("SECONDS=1400 .ci/run selected");
+
+    assertThat(ran.exitCode()).as(ran.output()).isOne();
+    assertThat(ran.output()).contains("HangingIT failed");
+  }
+
+  @Test
   void aSuiteThatIsKilledBeforeTheTimeIsUpFailsTheGate() throws Exception {
     SmallRepository repository = new SmallRepository(temp, AREA, "KilledIT 1 -");
     repository.on("KilledIT", "exit 137");

@@ -102,6 +102,37 @@ final class ReleaseRunTest {
   }
 
   @Test
+  void aPlainRunDropsInheritedResults() throws Exception {
+    assertPasses(".ci/release");
+    repository.commit();
+    assertPasses(".ci/release --since " + candidate + " redis");
+    repository.takeCalls();
+
+    assertPasses(".ci/release");
+
+    assertThat(repository.takeSuites()).contains("LogIT", "VoteIT").doesNotContain("ListIT");
+  }
+
+  @Test
+  void aFixCannotSkipTheResultsOfALaterRun() throws Exception {
+    assertPasses(".ci/release");
+    String later = repository.commit();
+    repository.on("LogIT", "exit 1");
+    repository.run(".ci/release --since " + candidate + " raft");
+    repository.commit();
+
+    assertRefused(".ci/release --since " + candidate + " redis", later.substring(0, 12));
+  }
+
+  @Test
+  void aResumedRunDiscardsTheClassesOfOtherBuilds() throws Exception {
+    repository.interrupt(".ci/release", "VoteIT");
+    repository.write("module/target/classes/Stale.class", "");
+
+    assertPasses(".ci/release && test ! -e module/target/classes/Stale.class");
+  }
+
+  @Test
   void aFailedGateFailsTheRelease() throws Exception {
     repository.on("verify", "exit 1");
 

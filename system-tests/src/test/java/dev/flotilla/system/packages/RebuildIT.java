@@ -183,6 +183,29 @@ final class RebuildIT {
   }
 
   @Test
+  void aDeletedResourceThatPlainMavenKeepsIsGone() throws Exception {
+    checkout.shell(PLAIN_MAVEN + " && rm " + RESOURCE + " && " + PLAIN_MAVEN);
+
+    assertThat(checkout.start("unused.txt")).endsWith("copies=0");
+  }
+
+  @Test
+  void anEditDuringPlainMavenIsBuilt() throws Exception {
+    // Maven writes the folder of the jars last.
+    checkout.edit(LIMITS, "first", "later");
+    checkout.shell(PLAIN_MAVEN + " && echo edited >>" + RESOURCE + " && touch " + LIB);
+
+    assertThat(checkout.shell("./flotilla").err()).startsWith("Building");
+  }
+
+  @Test
+  void aMissingJarIsBuilt() throws Exception {
+    checkout.shell("rm " + LIB + "/flotilla-redis-*.jar");
+
+    assertThat(checkout.start()).contains("twice=20");
+  }
+
+  @Test
   void anEditThatIsUndoneDuringTheBuildIsNotKept() throws Exception {
     checkout.shell("rm " + UNUSED);
     startWith(
