@@ -6,6 +6,8 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.redis.engine.MemoryGroups;
@@ -321,7 +323,8 @@ class TrackingTest {
     RedisFixture.Client client = tracker();
     client.run("GET oldest");
     String name = "k".repeat(4_000);
-    for (int i = 0; i <= TrackedKeys.MAX_BYTES / (name.length() + TrackedKeys.ENTRY_BYTES); i++) {
+    long maxBytes = MemoryPlan.SMALLEST.limit(Account.TRACKING_CACHE);
+    for (int i = 0; i <= maxBytes / (name.length() + TrackedKeys.ENTRY_BYTES); i++) {
       client.send("EXISTS " + name + i);
     }
     assertThat(received(client))
