@@ -112,8 +112,12 @@ public final class Network implements AutoCloseable {
   public Network(int threads) {
     this(
         threads,
-        defaultMaxConnections(),
         Math.max(MIN_BUFFER_BYTES, Runtime.getRuntime().maxMemory() / BUFFER_HEAP_DIVISOR));
+  }
+
+  /** Creates a network with the default limit on connections, and the given one on buffers. */
+  public Network(int threads, long maxBufferBytes) {
+    this(threads, defaultMaxConnections(), maxBufferBytes);
   }
 
   /**
