@@ -82,6 +82,7 @@ final class ReservationTableTest {
     for (Runnable use : uses) {
       claim(OLD, "k");
       replica.waitMillis(1_000);
+      replica.groupMillis = replica.nowMillis;
       assertThat(replica.machine.screensCommands()).isTrue();
 
       use.run();

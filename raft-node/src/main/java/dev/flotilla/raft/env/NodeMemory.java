@@ -23,10 +23,12 @@ public final class NodeMemory {
   public static final long OVERDRAFT_BYTES = 8L << 20;
 
   private static final long CLIENT_OVERDRAFT_BYTES = 1 << 20;
-  private static final int SMALL_BYTES = 16 << 10;
+
+  /** The size up to which a message or request may use the overdraft. */
+  public static final int SMALL_BYTES = 16 << 10;
 
   /** A holder that has more than this gets no overdraft, so that it cannot use up the others'. */
-  private static final int SMALL_HOLDER_BYTES = 64 << 10;
+  private static final int SMALL_HOLDER_BYTES = 256 << 10;
 
   private static final Account[] ACCOUNTS = Account.values();
 

@@ -5,7 +5,6 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.raft.ClientChannel;
-import dev.flotilla.raft.env.NodeMemory.Account;
 import dev.flotilla.raft.fsm.StateMachine;
 import java.util.List;
 import java.util.Objects;
@@ -152,7 +151,7 @@ public final class ClientCall {
     }
     body = null;
     if (bytes > OVERHEAD_BYTES && inflight != null && !answered) {
-      inflight.release(account(), bytes);
+      memoryIn(inflight).release(bytes);
       reservedBytes -= bytes;
     }
     return taken;
@@ -163,10 +162,10 @@ public final class ClientCall {
    * the limit is reached.
    */
   public boolean tryAcquire(InflightLimit.Share limit) {
-    if (!limit.tryAdd(bytes, account() == Account.WAITING_READS)) {
+    if (!limit.tryAdd(bytes, waits())) {
       return false;
     }
-    if (!limit.tryReserve(account(), OVERHEAD_BYTES + bytes, internal)) {
+    if (!memoryIn(limit).tryReserve(OVERHEAD_BYTES + bytes, internal)) {
       limit.remove(bytes);
       return false;
     }
@@ -175,8 +174,12 @@ public final class ClientCall {
     return true;
   }
 
-  private Account account() {
-    return kind == Kind.STALE_QUERY && minIndex > 0 ? Account.WAITING_READS : Account.REQUESTS;
+  private boolean waits() {
+    return kind == Kind.STALE_QUERY && minIndex > 0;
+  }
+
+  private InflightLimit.Holder memoryIn(InflightLimit.Share limit) {
+    return limit.holder(waits(), OVERHEAD_BYTES + bytes);
   }
 
   /** Sets fields to merge into the reply if the request succeeds. */
@@ -220,7 +223,7 @@ public final class ClientCall {
     body = null; // a list of pending calls may keep this one for longer
     if (inflight != null) {
       inflight.remove(bytes);
-      inflight.release(account(), reservedBytes);
+      memoryIn(inflight).release(reservedBytes);
     }
     if (replyFields != null && reply.getOutcome() == Outcome.OUTCOME_APPLIED) {
       reply.mergeFrom(replyFields);

@@ -33,12 +33,39 @@ public final class InflightLimit {
     this.minRequestBytes = Math.max(1, maxBytes / maxRequests);
   }
 
+  /** One group's part of an account of the node's memory. It leaves as much free as it holds. */
+  final class Holder {
+    private final Account account;
+    private final AtomicLong heldBytes = new AtomicLong();
+
+    private Holder(Account account) {
+      this.account = account;
+    }
+
+    /** Counts the bytes if they fit. Those of the control plane always do. */
+    boolean tryReserve(int size, boolean isInternal) {
+      if (isInternal) {
+        memory.add(account, size);
+      } else if (!memory.tryReserve(account, size, heldBytes.get())) {
+        return false;
+      }
+      heldBytes.addAndGet(size);
+      return true;
+    }
+
+    void release(int size) {
+      heldBytes.addAndGet(-size);
+      memory.release(account, size);
+    }
+  }
+
   /** The requests of one group. */
   public final class Share {
     private final AtomicInteger requests = new AtomicInteger();
     private final AtomicLong bytes = new AtomicLong();
-    private final AtomicLong requestHeapBytes = new AtomicLong();
-    private final AtomicLong waitingHeapBytes = new AtomicLong();
+    private final Holder smallRequests = new Holder(Account.REQUESTS);
+    private final Holder largeRequests = new Holder(Account.REQUESTS);
+    private final Holder waitingReads = new Holder(Account.WAITING_READS);
 
     /**
      * Admits a request if it fits. The request is counted before the check, so that concurrent
@@ -68,26 +95,11 @@ public final class InflightLimit {
     }
 
     /**
-     * Counts a request's memory in the node's pool. A group leaves as much of an account free as it
-     * holds, and the control plane's requests always fit.
+     * Returns the holder of a request's memory. Small requests have their own, so that the group's
+     * large ones do not keep them out.
      */
-    boolean tryReserve(Account account, int size, boolean isInternal) {
-      if (isInternal) {
-        memory.add(account, size);
-      } else if (!memory.tryReserve(account, size, heldIn(account).get())) {
-        return false;
-      }
-      heldIn(account).addAndGet(size);
-      return true;
-    }
-
-    void release(Account account, int size) {
-      heldIn(account).addAndGet(-size);
-      memory.release(account, size);
-    }
-
-    private AtomicLong heldIn(Account account) {
-      return account == Account.WAITING_READS ? waitingHeapBytes : requestHeapBytes;
+    Holder holder(boolean waits, int size) {
+      return waits ? waitingReads : size <= NodeMemory.SMALL_BYTES ? smallRequests : largeRequests;
     }
 
     public int requests() {
