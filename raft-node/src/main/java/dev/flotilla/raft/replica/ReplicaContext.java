@@ -12,7 +12,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.Set;
+import java.util.SequencedSet;
 
 /**
  * The services and state that a node's event loop shares with all of its replicas. Confined to the
@@ -49,7 +49,7 @@ public final class ReplicaContext {
   public final ReplyOutbox replies = new ReplyOutbox();
 
   /** The replicas whose committed entries wait for memory, longest wait first. */
-  final Set<Replica> waitingToApply = new LinkedHashSet<>();
+  final SequencedSet<Replica> waitingToApply = new LinkedHashSet<>();
 
   /** The latest status received from each other node. */
   private final Map<Integer, PeerReport> reports = new HashMap<>();

@@ -3,7 +3,6 @@ package dev.flotilla.redis.pubsub;
 import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.Reply;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -27,7 +26,7 @@ final class MessageBatch {
   }
 
   void flush() {
-    Map<SameMessages, Broadcast> shared = new HashMap<>();
+    Map<SameMessages, Broadcast> shared = new LinkedHashMap<>();
     unsent.forEach((receiver, messages) ->
         receiver.push(
             shared.computeIfAbsent(new SameMessages(messages), _ -> new Broadcast(messages))));

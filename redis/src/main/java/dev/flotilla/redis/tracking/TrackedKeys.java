@@ -14,7 +14,6 @@ import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.waiting.OnDemandWatch;
 import dev.flotilla.redis.waiting.Watches;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -75,7 +74,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   private final Caches.Share memory;
 
   /** The invalidations of the current events, which clients in broadcast mode share. */
-  private final Map<List<ByteString>, Broadcast> broadcasts = new HashMap<>();
+  private final Map<List<ByteString>, Broadcast> broadcasts = new LinkedHashMap<>();
 
   /**
    * Redis's {@code tracking-table-max-keys}, with its default. With 0, only the memory is limited.

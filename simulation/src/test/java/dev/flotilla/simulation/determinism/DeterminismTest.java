@@ -116,6 +116,13 @@ final class DeterminismTest {
     HARMLESS.put(
         "dev/flotilla/kv/state/WriteBatch refers to java/util/IdentityHashMap",
         "is asked which keys are short-lived, and never walked");
+    for (String key : List.of("pubsub/MessageBatch", "resp/Broadcast")) {
+      HARMLESS.put(
+          "dev/flotilla/redis/"
+              + key
+              + " uses java/lang/System.identityHashCode(Ljava/lang/Object;)I",
+          "finds a shared message in a table that is never walked");
+    }
     HARMLESS.put(
         "dev/flotilla/backup/format/ObjectStore refers to java/nio/file/AccessDeniedException",
         "only words an error");

@@ -63,6 +63,7 @@ final class PeriodicTasksTest {
           Map.entry("LineProtocol", ONE_CALL),
           Map.entry("LockQueues", "logs a key that it gives up, which ends with its lease"),
           Map.entry("LockWaiter", ONE_CALL),
+          Map.entry("LoopShare", "only lets a cache grow back, and its gauge shows whether it has"),
           Map.entry("Poller", ONE_CALL),
           Map.entry("RefusedPipeline", "ticks only until one pipeline has ended"),
           Map.entry("RouteCall", ONE_CALL),

@@ -39,14 +39,14 @@ final class FullCachesIT {
   private static Path temp;
 
   private static SizedCluster cluster;
-  private static Caches caches;
+  private static CacheFiller caches;
 
   private final List<RespSocket> sockets = new ArrayList<>();
 
   @BeforeAll
   static void start() throws IOException {
     cluster = SizedCluster.start(temp, 1_024);
-    caches = new Caches(cluster);
+    caches = new CacheFiller(cluster);
   }
 
   @AfterAll

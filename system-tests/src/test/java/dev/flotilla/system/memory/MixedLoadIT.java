@@ -57,7 +57,7 @@ final class MixedLoadIT {
       MixedLoad load = new MixedLoad(cluster);
       HeavyClients heavy = new HeavyClients(cluster);
       Bystander bystander;
-      try (Caches caches = new Caches(cluster);
+      try (CacheFiller caches = new CacheFiller(cluster);
           FlotillaClient java = cluster.javaClient()) {
         caches.fill();
         figures.publishEntry("before the load: " + cluster.metrics(ACCOUNT));

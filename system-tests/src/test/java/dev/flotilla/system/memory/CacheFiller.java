@@ -19,7 +19,7 @@ import java.util.stream.Stream;
  * Fills every cache of a balancer by ordinary use, each with more than it holds. Tracked keys and
  * recent events are kept only for connected clients, which therefore stay until {@link #close}.
  */
-final class Caches implements AutoCloseable {
+final class CacheFiller implements AutoCloseable {
   private static final String RECORD = Values.letters("record", 10_000);
   private static final int RECORDS_PER_MEBIBYTE = 100;
   private static final String ELEMENT = Values.letters("element", 1_000);
@@ -42,7 +42,7 @@ final class Caches implements AutoCloseable {
   private final List<RespSocket> staying = new ArrayList<>();
 
   /** Writes the data that {@link #fill} reads. */
-  Caches(SizedCluster cluster) throws IOException {
+  CacheFiller(SizedCluster cluster) throws IOException {
     this.cluster = cluster;
     try (RespSocket socket = cluster.connect(Port.REDIS)) {
       for (int mebibyte = 0; mebibyte < recordMebibytes(); mebibyte++) {
