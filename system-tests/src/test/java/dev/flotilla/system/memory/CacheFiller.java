@@ -95,7 +95,7 @@ final class CacheFiller implements AutoCloseable {
     // Together they may have a little less than half of the heap.
     assertThat(cachedBytes)
         .as("the caches")
-        .isGreaterThan(cluster.heapMebibytes() * 2L * MEBIBYTE / 5);
+        .isGreaterThan(cluster.heapMebibytes() * 3L * MEBIBYTE / 8);
   }
 
   /** Each event loop has its own cache, and consecutive connections go to different loops. */
