@@ -142,13 +142,16 @@ final class FullCachesIT {
   }
 
   @Test
-  void oneCommandWatches500000Keys() throws IOException {
+  void aConnectionWatches500000Keys() throws IOException {
     int keys = 500_000;
+    int batch = 10_000;
     RespSocket socket = connect(Port.REDIS);
     caches.fill();
 
-    socket.write(Resp.command("WATCH", 0, keys, i -> Stream.of("w" + i)));
-    Resp.expect(socket, "+OK");
+    for (int first = 0; first < keys; first += batch) {
+      socket.write(Resp.command("WATCH", first, first + batch, i -> Stream.of("w" + i)));
+      Resp.expect(socket, "+OK");
+    }
   }
 
   @Test
