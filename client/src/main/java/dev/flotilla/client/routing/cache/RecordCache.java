@@ -108,8 +108,7 @@ final class RecordCache {
 
   /** Creates a cache that uses up to a quarter of {@code maxBytes} for its index. */
   RecordCache(long maxBytes) {
-    maxSlots =
-        Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), INITIAL_SLOTS, 1 << 26);
+    maxSlots = Math.clamp(Long.highestOneBit(maxBytes / 4 / SLOT_BYTES), INITIAL_SLOTS, 1 << 26);
     long ringBytes = maxBytes - (long) maxSlots * SLOT_BYTES;
     segments = new ByteBuffer[Math.clamp(ringBytes / SEGMENT_BYTES, MIN_SEGMENTS, 1 << 20)];
     maxSegments = segments.length;
