@@ -2,7 +2,6 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.intent.IntentResolution;
 import dev.flotilla.kv.intent.IntentSteps;
 import dev.flotilla.kv.move.MoveExecutor;
@@ -64,7 +63,6 @@ final class CommandExecutor {
   /** Bounds the size of the result that a session stores for a batch. */
   private static final int MAX_BATCH_WRITES = 1_024;
 
-  private final KvEngine engine;
   private final KvState state;
   private final Runnable reclaimSpace;
   private final SessionTable sessions;
@@ -91,7 +89,6 @@ final class CommandExecutor {
   private boolean useFingerprints = true;
 
   CommandExecutor(
-      KvEngine engine,
       KvState state,
       RecordStore records,
       KeyValues keyValues,
@@ -100,7 +97,6 @@ final class CommandExecutor {
       Runnable reclaimSpace) {
     this.quotas = quotas;
     this.reclaimSpace = reclaimSpace;
-    this.engine = engine;
     this.slotMoves = slotMoves;
     this.state = state;
     this.sessions = records.sessions();
@@ -192,10 +188,9 @@ final class CommandExecutor {
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
     long keys = (long) before - records.intents().count();
-    // A large transaction needs many Resolves. Its coordinator, which alone sets maxRecords, pauses
-    // between big ones to let other clients run. The background task that finishes abandoned
-    // transactions would fill those pauses with its own Resolves, so make the throttle delay that
-    // task while the coordinator has more to send.
+    // A large transaction needs many Resolves. Its coordinator, which alone sets maxRecords, sends
+    // one at a time, so that other clients run in between. The resolver of abandoned transactions
+    // would add its own, so the throttle delays it while the coordinator has more to send.
     if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
       state.resolveThrottle().recordCoordinatorStep(state.clockMillis());
     }
@@ -255,9 +250,6 @@ final class CommandExecutor {
     BatchResult results = new BatchResult(batch.getCommandsCount());
     // The keys that certainly do not exist yet, and so need no lookup.
     Set<ByteString> newKeys = NewKeys.of(batch, state);
-    // Prefetch the records that the writes will probably read. Skip large ones, whose metadata can
-    // be read from a separate small copy (a summary).
-    engine.prefetch(() -> state.summaries().withoutSummary(LikelyReads.of(batch, newKeys)));
     for (Command command : batch.getCommandsList()) {
       KeyOperation operation = KeyOperations.of(command);
       results.add(

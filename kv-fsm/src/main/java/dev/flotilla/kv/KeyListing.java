@@ -36,6 +36,9 @@ import org.jspecify.annotations.Nullable;
  * names alone needs only the indexes.
  */
 final class KeyListing {
+  /** Records of a larger average size are not prefetched, because few of them fill a page. */
+  private static final int MAX_PREFETCHED_BYTES = 4 << 10;
+
   private static final int MAX_KEYS = 1_000;
   private static final int MAX_BYTES = 1 << 20;
 
@@ -146,10 +149,8 @@ final class KeyListing {
       if (lock != null && RangeOrder.BYTES.compare(names.get(i), lock.key()) >= 0) {
         break;
       }
-      // Prefetch only if the sampled records average at most LikelyReads.MAX_BYTES, the size above
-      // which a multi-get gains little.
-      if (expired == null && i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * LikelyReads.MAX_BYTES) {
-        engine.prefetch(() -> state.summaries().withoutSummary(keysToPrefetch(count)));
+      if (expired == null && i == SAMPLE_KEYS && readBytes <= SAMPLE_KEYS * MAX_PREFETCHED_BYTES) {
+        var _ = engine.prefetch(() -> state.summaries().withoutSummary(keysToPrefetch(count)));
       }
       if (!add(names.get(i))) {
         return result.setNextKey(names.get(i)).build();

@@ -25,12 +25,12 @@ import java.util.Queue;
  * group applies no log entries while it runs.
  */
 final class KeySizes {
-  private static final int MAX_RECORDS = 4_096;
+  private static final int MAX_RECORDS = 1_024;
 
   /** Seeking to a slot costs about as much as reading this many records. */
   private static final int RECORDS_PER_SEEK = 8;
 
-  private static final int MAX_READ_BYTES = 4 << 20;
+  private static final int MAX_READ_BYTES = 1 << 20;
   private static final int MAX_PREFIX_SUMS_BYTES = 64 << 10;
 
   /** The approximate size of a prefix's entry in the response, excluding its name. */

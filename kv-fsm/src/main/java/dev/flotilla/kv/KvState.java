@@ -309,7 +309,7 @@ final class KvState extends MovableState implements QuotaGroup {
     return watchHistory.index();
   }
 
-  /** Counts a client request. Moves poll the count, and slow down while the group is busy. */
+  /** Counts a client request. Moves poll the count, and take smaller steps while it grows. */
   void countRequest() {
     requests++;
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.kv;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MoveExecutor;
@@ -23,11 +24,15 @@ import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.QueryResult;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.slot.SlotRange;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The key-value state machine of one Raft group. Commands, queries and their results are the
@@ -134,7 +139,6 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     quotas = new QuotaSteps(engine, state(), state(), state().quotas(), records, keyValues::evict);
     commands =
         new CommandExecutor(
-            engine,
             state(),
             records,
             keyValues,
@@ -149,10 +153,31 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   @Override
-  protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
-    // Returns the keys to prefetch for these entries. A large record is left out if it has a
-    // summary, a separate copy of its metadata that can be read without the value.
-    return state().summaries().withoutSummary(LikelyReads.of(entries));
+  public @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {
+    return BackgroundSteps.kindOf(request, isCommand);
+  }
+
+  @Override
+  public void prefetch(List<CommittedEntry> entries) {
+    checkUsable();
+    prefetchRecords(() -> LikelyReads.of(entries));
+  }
+
+  /** Leaves out the large records, because a write reads only their summaries. */
+  @Override
+  protected void prefetchRecords(Supplier<List<byte[]>> keys) {
+    super.prefetchRecords(() -> state().summaries().withoutSummary(keys.get()));
+  }
+
+  @Override
+  public CompletableFuture<?> prefetchQuery(byte[] query, boolean isRollCall) {
+    checkUsable();
+    return engine()
+        .prefetch(() ->
+            state()
+                .summaries()
+                .withoutSummary(
+                    isRollCall ? LikelyReads.ofRollCall(query) : LikelyReads.ofQuery(query)));
   }
 
   @Override

@@ -125,7 +125,6 @@ final class QueryExecutor {
 
   /** Lists a page of keys: slot by slot if the query names slots, and otherwise in key order. */
   private QueryResult list(Query query, long nowMillis) {
-    // Slot migrations slow down when this count of client requests grows quickly.
     state.countRequest();
     if (query.getList().hasSlots()) {
       return new SlotListing(engine, state, records, query, nowMillis).run();

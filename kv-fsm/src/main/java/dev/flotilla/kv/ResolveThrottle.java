@@ -47,8 +47,8 @@ final class ResolveThrottle {
   }
 
   /**
-   * Blocks the resolver's steps while a coordinator is active. The coordinator pauses between its
-   * steps to let other clients' requests run, and the resolver would otherwise fill those pauses.
+   * Blocks the resolver's steps while a coordinator is active. The coordinator sends one step at a
+   * time, so that other clients' requests run in between, and the resolver would fill those gaps.
    */
   synchronized void recordCoordinatorStep(long nowMillis) {
     coordinatorUntilMillis = nowMillis + COORDINATOR_ACTIVE_MILLIS;

@@ -1,17 +1,21 @@
 package dev.flotilla.mvcc;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
+import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Configure;
 import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.proto.mvcc.v1.Tick;
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft state machine of an etcd-style MVCC store: ordered keys with history, transactions,
@@ -20,6 +24,8 @@ import java.util.Optional;
  * expiry and compaction by proposing the commands that {@link #wake} returns.
  */
 public final class MvccStateMachine extends EngineStateMachine<MvccState> {
+  private static final int MAX_TICK_BYTES = 16;
+
   /**
    * The lowest key prefix of the records for which the storage engine must provide fast range
    * scans. The prefix is the first two bytes of a record's key, and identifies the record's kind
@@ -171,6 +177,22 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
       return Optional.of(new Wake(0, tick(applied().index())));
     }
     return wakeForExpiry(MvccStateMachine::tick);
+  }
+
+  /**
+   * Returns {@link BackgroundKind#CLEANUP} for a tick that continues a backlog. Every entry also
+   * ends the leases that are due, so holding such a tick back delays only leases that expire en
+   * masse.
+   */
+  @Override
+  public @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {
+    Command command =
+        isCommand && request.size() <= MAX_TICK_BYTES
+            ? Messages.parse(Command.parser(), request.toByteArray())
+            : null;
+    return command != null && command.getTick().getAfterIndex() != 0
+        ? BackgroundKind.CLEANUP
+        : null;
   }
 
   private static Optional<Wake> configure(Settings settings) {

@@ -3,9 +3,7 @@ package dev.flotilla.raft;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/**
- * A histogram of durations with power-of-two buckets. One thread writes, and any thread may read.
- */
+/** A histogram of durations with power-of-two buckets. Thread-safe. */
 public final class DurationStat {
   public static final int BUCKETS = 64;
 

@@ -33,6 +33,9 @@ public final class NodeMetrics {
 
   public final DurationStat fsync = new DurationStat();
 
+  /** How long clients' requests waited for the event loop and for their state machine. */
+  public final DurationStat clientDelay = new DurationStat();
+
   private final long startedNanos;
   private final SortedMap<Integer, GroupMetrics> groups = new ConcurrentSkipListMap<>();
 

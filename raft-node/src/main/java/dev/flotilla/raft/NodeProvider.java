@@ -78,9 +78,9 @@ public interface NodeProvider {
 
     NodeMetrics metrics();
 
-    /** Returns the throttle for background work. The default never throttles. */
+    /** Returns the scheduler of background work. The default never holds any back. */
     default NodeBudget budget() {
-      return new NodeBudget(() -> 0, () -> 0);
+      return new NodeBudget(() -> 0);
     }
 
     /**

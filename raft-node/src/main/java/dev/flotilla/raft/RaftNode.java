@@ -238,7 +238,7 @@ public final class RaftNode implements AutoCloseable {
     return runtime.metrics();
   }
 
-  /** Returns the throttle for background work on this node, which also covers its snapshots. */
+  /** Returns the scheduler of this node's background work. */
   public NodeBudget budget() {
     return runtime.budget();
   }

@@ -8,14 +8,12 @@ import java.util.concurrent.TimeUnit;
  *
  * @param freezeNanos the maximum duration of the freeze, which blocks requests for the slots while
  *     they are handed over to the new group
- * @param throttled whether copying is throttled while the groups are serving clients
  */
-record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {
+record AttemptLimits(int maxSlots, long freezeNanos) {
   static final long MAX_FREEZE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
   static AttemptLimits initial(MoveSettings settings) {
-    return new AttemptLimits(
-        settings.maxSlots(), settings.freezeLimit().toNanos(), /* throttled= */ true);
+    return new AttemptLimits(settings.maxSlots(), settings.freezeLimit().toNanos());
   }
 
   /**
@@ -25,13 +23,12 @@ record AttemptLimits(int maxSlots, long freezeNanos, boolean throttled) {
    */
   AttemptLimits afterTooBusy(int slots) {
     long longer = Math.max(freezeNanos, Math.min(2 * freezeNanos, MAX_FREEZE_NANOS));
-    return new AttemptLimits(Math.max(1, slots / 2), longer, /* throttled= */ false);
+    return new AttemptLimits(Math.max(1, slots / 2), longer);
   }
 
   AttemptLimits afterSuccess(MoveSettings settings) {
     return new AttemptLimits(
         (int) Math.min(2L * maxSlots, settings.maxSlots()),
-        Math.max(freezeNanos / 4 * 3, settings.freezeLimit().toNanos()),
-        /* throttled= */ true);
+        Math.max(freezeNanos / 4 * 3, settings.freezeLimit().toNanos()));
   }
 }

@@ -84,8 +84,7 @@ final class CopyPhase {
   /**
    * Creates the copy phase of a move.
    *
-   * @param limits how long this attempt may freeze the slots, and whether it is throttled under
-   *     client load
+   * @param limits how long this attempt may freeze the slots
    * @param slotsAvailable completes when the move has been committed or aborted and a group serves
    *     the slots again
    */
@@ -121,14 +120,17 @@ final class CopyPhase {
 
   private CompletableFuture<Boolean> copyPage() {
     int pageBytes = scaleForLatency(context.settings().pageBytes());
+    boolean isBackground = isBackground();
     Export.Builder export =
         Export.newBuilder()
             .addAllSlots(move.getSlotsList())
             .setPage(++pages)
-            .setMaxBytes(
-                isThrottled() && context.throttle().isUnderLoad(move) ? pageBytes / 4 : pageBytes);
+            .setMaxBytes(isBackground && context.load().affects(move) ? pageBytes / 4 : pageBytes);
     return calls
-        .query(move.getSource(), move.getId(), MoveQuery.newBuilder().setExport(export))
+        .query(
+            move.getSource(),
+            move.getId(),
+            MoveQuery.newBuilder().setExport(export).setBackground(isBackground))
         .thenCompose(result ->
             sealed.isDone()
                 ? completedFuture(true)
@@ -141,12 +143,11 @@ final class CopyPhase {
   }
 
   /**
-   * Returns whether to throttle, which means smaller pages and pauses between them while clients
-   * keep the groups busy. Only the initial scan is throttled, and only if the slots are not growing
-   * quickly.
+   * Returns whether the next page is background work. Only the initial scan is, and only while the
+   * slots are not growing quickly, because the later pages must outrun the clients' writes.
    */
-  private boolean isThrottled() {
-    return limits.throttled() && !scanComplete && !hasGrown(2);
+  private boolean isBackground() {
+    return !scanComplete && frozenAtNanos.isEmpty() && !hasGrown(2);
   }
 
   private boolean hasGrown(int factor) {
@@ -173,11 +174,8 @@ final class CopyPhase {
   }
 
   private CompletableFuture<?> beforeNextPage(MoveResult result, CompletableFuture<?> imported) {
-    if (frozenAtNanos.isPresent()) {
+    if (frozenAtNanos.isPresent() || (!scanComplete && !hasGrown(8))) {
       return completedFuture(true);
-    }
-    if (!scanComplete && !hasGrown(8)) {
-      return isThrottled() ? context.throttle().awaitBudget(move) : completedFuture(true);
     }
     if (!freezePermitRequested) {
       freezePermitRequested = true;
@@ -256,7 +254,10 @@ final class CopyPhase {
     ImportPage.Builder step =
         ImportPage.newBuilder().addAllSlots(move.getSlotsList()).setPage(page);
     return calls
-        .command(move.getTarget(), move.getId(), MoveCommand.newBuilder().setImportPage(step))
+        .command(
+            move.getTarget(),
+            move.getId(),
+            MoveCommand.newBuilder().setImportPage(step).setBackground(isBackground()))
         .thenCompose(result -> {
           if (result.getStatus() != MoveStatus.MOVE_STATUS_EARLY || sealed.isDone()) {
             return completedFuture(result);

@@ -43,10 +43,6 @@ final class DecidedMove {
    */
   private static final long REVERIFY_DELAY_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /**
-   * The services that all moves share. Its throttle pauses between steps, to leave capacity for
-   * clients.
-   */
   private final MoveContext context;
 
   private final MoveCalls calls;
@@ -90,9 +86,10 @@ final class DecidedMove {
         .thenCompose(
             _ -> move.getDigestLost() ? completedFuture(null) : retryUntilDone(this::verify))
         .thenCompose(_ -> {
-          // Two concurrent trim loops keep the source busy while a response is in transit.
+          // Two concurrent trim loops keep an idle source busy while a response is in transit.
           CompletableFuture<@Nullable Void> first = trim(source);
           return move.getKeys() > context.settings().deleteBatchRecords()
+                  && !context.load().affects(move)
               ? CompletableFuture.allOf(first, trim(source))
               : first;
         });
@@ -127,7 +124,7 @@ final class DecidedMove {
   private CompletableFuture<Boolean> verify() {
     int source = move.getSource();
     return calls
-        .measureSlots(source, move.getId(), move.getSlotsList(), cursor)
+        .measureSlots(move, move.getId(), move.getSlotsList(), cursor)
         .thenCompose(result -> {
           if (isAlreadyDone(result)) {
             // An earlier leader of the metadata group has already compared the digests.
@@ -136,7 +133,7 @@ final class DecidedMove {
           digest += calls.requireOk(source, result).getDigest();
           cursor = result.getNext();
           if (!cursor.isEmpty()) {
-            return context.throttle().awaitBudget(move).thenApply(_ -> false);
+            return completedFuture(false);
           }
           if (digest == move.getDigest()) {
             return completedFuture(true);
@@ -148,15 +145,13 @@ final class DecidedMove {
   }
 
   private CompletableFuture<@Nullable Void> trim(int group) {
-    int records = context.settings().deleteBatchRecords();
-    MoveCommand.Builder trim = newCommand().setTrim(Trim.newBuilder().setMaxRecords(records));
+    int records = context.settings().deleteBatchRecords() / (context.load().affects(move) ? 4 : 1);
+    MoveCommand.Builder trim =
+        newCommand().setTrim(Trim.newBuilder().setMaxRecords(records)).setBackground(true);
     return retryUntilDone(() ->
         calls
             .command(group, move.getId(), trim)
-            .thenCompose(result ->
-                calls.requireOk(group, result).getTrimmed()
-                    ? completedFuture(true)
-                    : context.throttle().awaitBudget(move).thenApply(_ -> false)));
+            .thenApply(result -> calls.requireOk(group, result).getTrimmed()));
   }
 
   /** Repeats the step, with backoff after failures, until it yields true or the move has ended. */

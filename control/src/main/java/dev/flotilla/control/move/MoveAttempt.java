@@ -53,8 +53,8 @@ final class MoveAttempt {
   }
 
   /**
-   * Returns the limits (number of slots, freeze duration and throttling) for the source group's
-   * next attempt. The result is final once this attempt has ended.
+   * Returns the limits for the source group's next attempt. The result is final once this attempt
+   * has ended.
    */
   AttemptLimits nextLimits() {
     return limits;
@@ -155,7 +155,7 @@ final class MoveAttempt {
                 .recordMove(
                     decided,
                     startNanos.getAsLong(),
-                    context.throttle().isUnderLoad(decided),
+                    context.load().affects(decided),
                     context.calls().wanRttNanos());
           }
           return records.end(

@@ -3,6 +3,7 @@ package dev.flotilla.control.move;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
 import dev.flotilla.control.GroupCalls;
+import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.kv.v1.MoveResult;
@@ -14,62 +15,47 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/**
- * Sends the commands and queries of a move (slot migration) to a group, and charges their duration
- * to the {@link Throttle}, which gives moves less time the more client requests the groups report.
- * Futures fail with a {@link MoveFailure}.
- */
+/** Sends the commands and queries of a move to a group. Futures fail with a {@link MoveFailure}. */
 final class MoveCalls {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
+  /** The size of a survey's step beside clients. */
+  private static final int SHORT_SURVEY_RECORDS = 1_024;
+
   private final GroupCalls calls;
-  private final Timers timers;
-  private final Throttle throttle;
+  private final ClientLoad load;
   private final IntFunction<String> names;
 
-  MoveCalls(GroupCalls calls, Timers timers, Throttle throttle, IntFunction<String> names) {
+  MoveCalls(GroupCalls calls, ClientLoad load, IntFunction<String> names) {
     this.calls = calls;
-    this.timers = timers;
-    this.throttle = throttle;
+    this.load = load;
     this.names = names;
   }
 
   CompletableFuture<MoveResult> command(int group, long moveId, MoveCommand.Builder step) {
     ByteString bytes = step.setMoveId(moveId).build().toByteString();
-    long sentNanos = timers.nanoTime();
-    return parseResult(group, calls.command(group, bytes, TIMEOUT_NANOS))
-        .thenApply(result -> {
-          throttle.charge(group, timers.nanoTime() - sentNanos, wanRttNanos());
-          return result;
-        });
+    return parseResult(group, calls.command(group, bytes, TIMEOUT_NANOS));
   }
 
   CompletableFuture<MoveResult> query(int group, long moveId, MoveQuery.Builder query) {
     ByteString bytes = query.setMoveId(moveId).build().toByteString();
-    boolean isPing = query.hasSurvey() && query.getSurvey().getSlotsCount() == 0;
-    long sentNanos = timers.nanoTime();
     return parseResult(group, calls.query(group, bytes, TIMEOUT_NANOS))
         .thenApply(result -> {
-          throttle.recordRequestCount(group, result.getRequests());
-          if (isPing) {
-            // A query without work measures network and queueing time, which the throttle deducts
-            // from the durations that it charges.
-            throttle.recordBaselineLatency(group, timers.nanoTime() - sentNanos);
-          } else {
-            throttle.charge(group, timers.nanoTime() - sentNanos, wanRttNanos());
-          }
+          load.record(group, result.getRequests());
           return result;
         });
   }
 
-  /**
-   * Sends a {@code Survey} query, which reads the sizes and the digest of the slots, starting at a
-   * cursor. With no slots, the query serves as a ping.
-   */
+  /** Reads the sizes and the digest of slots in the move's source, starting at a cursor. */
   CompletableFuture<MoveResult> measureSlots(
-      int group, long moveId, List<Integer> slots, ByteString from) {
-    Survey.Builder survey = Survey.newBuilder().addAllSlots(slots).setFrom(from);
-    return query(group, moveId, MoveQuery.newBuilder().setSurvey(survey));
+      Move move, long moveId, List<Integer> slots, ByteString from) {
+    Survey.Builder survey =
+        Survey.newBuilder()
+            .addAllSlots(slots)
+            .setFrom(from)
+            .setMaxRecords(load.affects(move) ? SHORT_SURVEY_RECORDS : 0);
+    return query(
+        move.getSource(), moveId, MoveQuery.newBuilder().setSurvey(survey).setBackground(true));
   }
 
   private CompletableFuture<MoveResult> parseResult(

@@ -12,9 +12,6 @@ public interface MoveListener {
   /** Called when an attempt was aborted or could not start. */
   default void onFailed(Move move) {}
 
-  /** Called when a move is delayed by the given time to leave capacity for clients. */
-  default void onThrottled(long nanos) {}
-
   /**
    * Called when the source or target group serves the slots again, with the time for which their
    * requests were blocked to copy the last changes.

@@ -4,8 +4,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.control.v1.Move;
+import dev.flotilla.proto.kv.v1.MoveQuery;
 import dev.flotilla.proto.kv.v1.MoveResult;
 import dev.flotilla.proto.kv.v1.SlotSize;
+import dev.flotilla.proto.kv.v1.Survey;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -29,7 +31,7 @@ final class MovePreparation {
   private static final long START_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   /** Bounds the survey of a slot that grows as fast as it is read. */
-  private static final int MAX_SURVEY_STEPS = 4_096;
+  private static final int MAX_SURVEY_STEPS = 16_384;
 
   private final MoveContext context;
 
@@ -65,7 +67,7 @@ final class MovePreparation {
   }
 
   private CompletableFuture<?> yieldToClients() {
-    if (!context.throttle().isUnderLoad(proposed)) {
+    if (!context.load().affects(proposed)) {
       return completedFuture(true);
     }
     slots = slots.subList(0, Math.clamp(context.settings().maxSlots() / 4, 1, slots.size()));
@@ -99,15 +101,13 @@ final class MovePreparation {
    */
   private CompletableFuture<Long> clockOf(int group) {
     return calls
-        .measureSlots(group, 0, List.of(), ByteString.EMPTY)
+        .query(group, 0, MoveQuery.newBuilder().setSurvey(Survey.getDefaultInstance()))
         .thenApply(result -> calls.requireOk(group, result).getClockMillis());
   }
 
   private CompletableFuture<Move> measure() {
-    return Timers.repeatUntilDone(() ->
-            calls
-                .measureSlots(proposed.getSource(), 0, slots, cursor)
-                .thenCompose(this::onSurveyResult))
+    return Timers.repeatUntilDone(
+            () -> calls.measureSlots(proposed, 0, slots, cursor).thenCompose(this::onSurveyResult))
         .thenApply(_ ->
             proposed.toBuilder()
                 .clearSlots()
@@ -119,7 +119,7 @@ final class MovePreparation {
 
   private CompletableFuture<Boolean> onSurveyResult(MoveResult result) {
     // The size limit of this move, which may be lower under client load.
-    long maxBytes = context.rateEstimator().maxBytes(context.throttle().isUnderLoad(proposed));
+    long maxBytes = context.rateEstimator().maxBytes(context.load().affects(proposed));
     for (SlotSize size : calls.requireOk(proposed.getSource(), result).getSizesList()) {
       if (size.getSlot() != currentSlot.getSlot()) {
         keys += currentSlot.getKeys();
@@ -136,10 +136,6 @@ final class MovePreparation {
       }
     }
     cursor = result.getNext();
-    if (cursor.isEmpty() || ++surveySteps == MAX_SURVEY_STEPS) {
-      return completedFuture(true);
-    }
-    // Under client load, pause between survey steps.
-    return context.throttle().awaitBudget(proposed).thenApply(_ -> false);
+    return completedFuture(cursor.isEmpty() || ++surveySteps == MAX_SURVEY_STEPS);
   }
 }

@@ -11,11 +11,10 @@ import java.time.Duration;
  * @param parallelMoves the maximum number of concurrent moves in the cluster
  * @param pageBytes the size of a page; a quarter of this applies under load
  * @param freezeBacklogBytes the amount left to copy at or below which the slots are frozen
- * @param deleteBatchRecords the number of records deleted per log entry, at most 1,000
+ * @param deleteBatchRecords the number of records deleted per log entry, at most 1,000; a quarter
+ *     of this applies under load
  * @param firstMoveBytes the size of the first move under load; later moves grow with the measured
  *     rate
- * @param minTimePercent the minimum percentage of time for which moves work under load, when they
- *     pause between steps. It applies even if operators configure less
  * @param freezeLimit how long a move may keep its slots frozen before it is aborted, unless the
  *     receiving group has verified its copy by then. Retries may get more time
  */
@@ -27,7 +26,6 @@ public record MoveSettings(
     int freezeBacklogBytes,
     int deleteBatchRecords,
     long firstMoveBytes,
-    int minTimePercent,
     Duration freezeLimit) {
 
   public static final MoveSettings DEFAULT =
@@ -39,7 +37,6 @@ public record MoveSettings(
           /* freezeBacklogBytes= */ 64 << 10,
           /* deleteBatchRecords= */ 1_000,
           /* firstMoveBytes= */ 512 << 10,
-          /* minTimePercent= */ 1,
           Duration.ofMillis(300));
 
   public MoveSettings {
@@ -50,7 +47,6 @@ public record MoveSettings(
         || freezeBacklogBytes < 0
         || deleteBatchRecords < 1
         || firstMoveBytes < 1
-        || minTimePercent < 1
         || !freezeLimit.isPositive()) {
       throw new IllegalArgumentException("the limits of a move must be positive");
     }

@@ -3,7 +3,6 @@ package dev.flotilla.control.move;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
-import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
@@ -76,17 +75,17 @@ public final class SlotMover {
     this.options = options;
     this.planning = environment.task("moves");
     Timers timers = new Timers(environment);
-    Throttle throttle = new Throttle(options.settings(), timers, options.listener());
+    ClientLoad load = new ClientLoad(timers);
     records = new MoveRecords(store, timers);
     // The freeze permit lets only one move at a time block requests for its slots.
     context =
         new MoveContext(
             options.settings(),
             timers,
-            throttle,
+            load,
             new MoveRateEstimator(options.settings(), timers::nanoTime, options.wallMillis()),
             new FreezePermit(timers),
-            new MoveCalls(groups, timers, throttle, this::nameOf),
+            new MoveCalls(groups, load, this::nameOf),
             records);
   }
 
@@ -129,11 +128,9 @@ public final class SlotMover {
     if (state.featureLevel() < Levels.V0_2 || !state.slotMigrationEnabled()) {
       return;
     }
-    // Moves get this share of the time even under the highest client load.
-    context.throttle().setFloorPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     MisplacedSlots misplaced = new MisplacedSlots(state, ring(state));
     if (running.isEmpty() && misplaced.sources().isEmpty()) {
-      context.throttle().reset();
+      context.load().reset();
       context.rateEstimator().reset();
     }
     for (int source : state.slotMoves().keySet()) {

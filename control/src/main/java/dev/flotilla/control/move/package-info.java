@@ -54,16 +54,15 @@
  * can end a freeze, so slots that froze while that group is down would stay unavailable. The driver
  * therefore checks with a read, just before Freeze, that the metadata group is up.
  *
- * <p>If the slots change faster than they are copied, the next attempt includes half as many, is
- * not throttled and may freeze for longer. A move of a single slot freezes regardless of the
- * remaining backlog.
+ * <p>If the slots change faster than they are copied, the next attempt includes half as many, and
+ * may freeze for longer. A move of a single slot freezes regardless of the remaining backlog.
  *
- * <h2>Throttling</h2>
+ * <h2>Pacing</h2>
  *
- * While a group is serving clients, its moves start after a delay, include fewer slots, send
- * smaller pages and pause after each step, for longer the more the step has cost ({@code
- * Throttle}). Moves copy in parallel but freeze one at a time: a listing of all keys cannot
- * complete while any slot is frozen, so overlapping freezes could starve it.
+ * The steps that read, copy and delete records are background work, which the groups' leaders hold
+ * back while clients wait. Beside clients, a move also starts after a delay, includes fewer slots
+ * and takes shorter steps. Moves copy in parallel but freeze one at a time: a listing of all keys
+ * cannot complete while any slot is frozen, so overlapping freezes could starve it.
  *
  * <p>No class in this package owns a thread or a clock. All calls and callbacks must be serialized.
  */

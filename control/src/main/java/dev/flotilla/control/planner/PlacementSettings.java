@@ -2,7 +2,7 @@ package dev.flotilla.control.planner;
 
 import dev.flotilla.control.health.HealthSettings;
 import dev.flotilla.proto.control.v1.Placement;
-import dev.flotilla.proto.task.BackgroundBudget;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.text.Booleans;
 import dev.flotilla.text.Durations;
 import dev.flotilla.text.InvalidValueException;
@@ -117,8 +117,7 @@ public final class PlacementSettings {
     MAX_REPLICAS("0", ValueFormat.number(0, 65_535)),
     BALANCE_BYTES("auto", ValueFormat.AUTO_OR_BOOLEAN),
     MIN_UNEVEN_BYTES("256MiB", ValueFormat.SIZE),
-    BACKGROUND_PERCENT(
-        Integer.toString(BackgroundBudget.DEFAULT_PERCENT), ValueFormat.number(1, 100)),
+    BACKGROUND_PERCENT(Integer.toString(NodeBudget.DEFAULT_PERCENT), ValueFormat.number(1, 100)),
     SITES("", ValueFormat.SITES),
     COLOCATE_LEADERS("false", ValueFormat.BOOLEAN);
 

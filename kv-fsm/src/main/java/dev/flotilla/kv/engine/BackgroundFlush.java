@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A task that writes a batch to a storage engine, and optionally flushes the engine. The task runs
- * at most once: on a background thread, or on the first thread that waits for it.
+ * A task that writes a batch to a storage engine, and optionally flushes the engine or takes a
+ * checkpoint. The task runs at most once: on a background thread, or on the first thread that waits
+ * for it.
  */
 final class BackgroundFlush implements Runnable {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundFlush.class);
@@ -22,6 +23,8 @@ final class BackgroundFlush implements Runnable {
   private final KvWrites writes;
   private final long freedBytes;
   private final @Nullable Runnable flushCallback;
+  private final @Nullable String checkpoint;
+  private final CompletableFuture<Void> checkpointed = new CompletableFuture<>();
   private final AtomicBoolean started = new AtomicBoolean();
   private final CompletableFuture<Void> completion = new CompletableFuture<>();
 
@@ -31,9 +34,15 @@ final class BackgroundFlush implements Runnable {
    * @param freedBytes the size of the data that the writes make obsolete, which tells the engine
    *     how much space a compaction would reclaim
    * @param flushCallback the callback to run after the flush, or null to skip the flush
+   * @param checkpoint the directory of a checkpoint to take after the write, or null
    */
   BackgroundFlush(
-      KvEngine engine, KvWrites writes, long freedBytes, @Nullable Runnable flushCallback) {
+      KvEngine engine,
+      KvWrites writes,
+      long freedBytes,
+      @Nullable Runnable flushCallback,
+      @Nullable String checkpoint) {
+    this.checkpoint = checkpoint;
     this.freedBytes = freedBytes;
     this.engine = engine;
     this.writes = writes;
@@ -55,9 +64,25 @@ final class BackgroundFlush implements Runnable {
       if (flushCallback != null) {
         flush(flushCallback);
       }
+      if (checkpoint != null) {
+        takeCheckpoint(checkpoint);
+      }
       completion.complete(null);
     } catch (Throwable e) {
+      checkpointed.completeExceptionally(e);
       completion.completeExceptionally(e);
+    }
+  }
+
+  /**
+   * A failed checkpoint concerns only the one who asked for it, because the write has succeeded.
+   */
+  private void takeCheckpoint(String directory) {
+    try {
+      engine.checkpoint(directory);
+      checkpointed.complete(null);
+    } catch (StateStorageException e) {
+      checkpointed.completeExceptionally(e);
     }
   }
 
@@ -84,9 +109,18 @@ final class BackgroundFlush implements Runnable {
    * @throws RuntimeException if the engine failed
    */
   void await() {
+    runAndJoin(completion);
+  }
+
+  /** Like {@link #await}, but throws if the checkpoint has failed or was cancelled. */
+  void awaitCheckpoint() {
+    runAndJoin(checkpointed);
+  }
+
+  private void runAndJoin(CompletableFuture<Void> result) {
     run();
     try {
-      completion.join();
+      result.join();
     } catch (CompletionException e) {
       switch (e.getCause()) {
         case RuntimeException cause -> throw cause;
@@ -98,7 +132,9 @@ final class BackgroundFlush implements Runnable {
 
   /** Cancels the write, or waits for it to finish if it has already started. */
   void cancelOrAwait() {
-    if (!started.compareAndSet(false, true)) {
+    if (started.compareAndSet(false, true)) {
+      checkpointed.cancel(false);
+    } else {
       completion.handle((done, failure) -> done).join();
     }
   }
@@ -113,8 +149,8 @@ final class BackgroundFlush implements Runnable {
             && completion.exceptionNow() instanceof NoSpaceException);
   }
 
-  /** Returns a new task that retries this write. */
+  /** Returns a new task that retries this write, without its checkpoint. */
   BackgroundFlush retry() {
-    return new BackgroundFlush(engine, writes, freedBytes, flushCallback);
+    return new BackgroundFlush(engine, writes, freedBytes, flushCallback, /* checkpoint= */ null);
   }
 }

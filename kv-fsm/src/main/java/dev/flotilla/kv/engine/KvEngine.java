@@ -1,6 +1,7 @@
 package dev.flotilla.kv.engine;
 
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,24 +43,29 @@ public interface KvEngine extends AutoCloseable {
   byte @Nullable [] get(byte[] key);
 
   /**
-   * Reads several keys in one best-effort call. A key that is not passed to {@code found} may still
-   * exist, because the engine may stop at a size limit, and only {@link #get} reports corruption.
+   * Loads a record into the engine's cache. Any thread may call this at any time, even after {@link
+   * #close}. Errors are ignored, because {@link #get} meets them again.
+   *
+   * @return the size of the value, or 0 if it is absent or unknown
    */
-  default void tryMultiGet(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
-    for (byte[] key : keys) {
-      byte[] value = get(key);
-      if (value != null) {
-        found.accept(key, value);
-      }
-    }
+  default int warm(byte[] key) {
+    return 0;
+  }
+
+  /** Returns whether {@link #prefetch} does anything. May be called from any thread. */
+  default boolean readsAreSlow() {
+    return false;
   }
 
   /**
-   * Hints that the keys will be read before the next write. The hint changes no result.
+   * Starts loading records that will be read soon, which changes no result.
    *
-   * @param keys supplies the keys, and is called only if prefetching is likely to help
+   * @param keys is called only if {@linkplain #readsAreSlow reads are slow}
+   * @return a future that completes on any thread, when the records can be read without waiting
    */
-  default void prefetch(Supplier<List<byte[]>> keys) {}
+  default CompletableFuture<?> prefetch(Supplier<List<byte[]>> keys) {
+    return CompletableFuture.allOf();
+  }
 
   /**
    * Visits the entries in {@code [from, to)} until the visitor returns false. The visitor must not
@@ -130,6 +136,14 @@ public interface KvEngine extends AutoCloseable {
   /** Applies all operations atomically. */
   void write(KvWrites writes);
 
+  /** Returns whether a write to the disk was put off until the next {@link #write}. */
+  default boolean hasDeferredWrite() {
+    return false;
+  }
+
+  /** Starts that write now, which may have to wait for the previous one. */
+  default void finishDeferredWrite() {}
+
   /** Returns when all writes so far are durable. */
   void flush();
 
@@ -151,6 +165,15 @@ public interface KvEngine extends AutoCloseable {
    * @param directory a path on the node's disk
    */
   void checkpoint(String directory);
+
+  /**
+   * Fixes the content of a {@linkplain #checkpoint checkpoint}, and returns a task for any thread
+   * that waits until its files are written.
+   */
+  default Runnable startCheckpoint(String directory) {
+    checkpoint(directory);
+    return () -> {};
+  }
 
   /**
    * Durably replaces the whole content with a checkpoint. The checkpoint's files are kept, and

@@ -1,11 +1,14 @@
 package dev.flotilla.kv.engine;
 
+import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Deque;
 import java.util.List;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.BloomFilter;
 import org.rocksdb.Checkpoint;
@@ -23,10 +26,10 @@ import org.rocksdb.WriteOptions;
  * An open RocksDB instance and its native objects. The objects are closed in reverse order of
  * creation, because any other order crashes the process.
  *
- * <p>RocksDB's write-ahead log is disabled, because the Raft log replaces it. There is only one
- * column family, so that a flush persists the data and the applied index atomically (H36 in
- * docs/internals/hazards.md). Separate column families are flushed at different times, and a crash
- * would leave them at different log positions.
+ * <p>The Raft log makes writes durable, and RocksDB's own {@linkplain RocksDbLog log} only shortens
+ * a restart. There is only one column family, so that a flush persists the data and the applied
+ * index atomically (H36 in docs/internals/hazards.md). Separate column families are flushed at
+ * different times, and a crash would leave them at different log positions.
  */
 final class RocksDatabase implements AutoCloseable {
   private static final int BLOOM_BITS_PER_KEY = 10;
@@ -72,33 +75,39 @@ final class RocksDatabase implements AutoCloseable {
 
   private static final long MAX_PENDING_COMPACTION_BYTES = 256L << 30;
 
-  /** A multi-get stops when its values exceed this size. */
-  static final int MULTI_GET_BYTES = 512 << 10;
+  private static final byte[] NO_BUFFER = {};
 
   private final Deque<AutoCloseable> handles = new ArrayDeque<>();
   final RocksDB db;
   final ReadOptions readOptions;
-  final ReadOptions multiGetOptions;
-  final WriteOptions writeOptions;
-  final FlushOptions flushOptions;
+  private final WriteOptions unlogged;
+  private final WriteOptions logged;
+  private final FlushOptions flushOptions;
+  private final RocksDbLog log;
+
+  /** Keeps the database open while {@link #warm} reads it. */
+  private final ReadWriteLock closing = new ReentrantReadWriteLock();
 
   /** Runs manual compactions to reclaim the space of deleted records. */
   final RocksDbReclaimer reclaimer;
 
   private RocksDatabase(
       Path directory, boolean create, RocksDbResources resources, int staggerIndex)
-      throws RocksDBException {
+      throws RocksDBException, IOException {
+    log = new RocksDbLog(directory, resources.bootId());
+    log.deleteUntrustedFiles();
     boolean opened = false;
     try {
       Options options =
           options(resources, staggerIndex).setCreateIfMissing(create).setErrorIfExists(create);
       db = register(RocksDB.open(options, directory.toString()));
       readOptions = register(new ReadOptions());
-      multiGetOptions = register(new ReadOptions()).setValueSizeSoftLimit(MULTI_GET_BYTES);
+      log.onOpened();
       // With setNoSlowdown, a write that would stall fails instead, and is retried outside RocksDB.
       // After a flush failed because the disk is full, a write that blocked inside RocksDB would
       // wait forever and prevent the next flush.
-      writeOptions = register(new WriteOptions()).setDisableWAL(true).setNoSlowdown(true);
+      unlogged = register(new WriteOptions()).setDisableWAL(true).setNoSlowdown(true);
+      logged = register(new WriteOptions()).setNoSlowdown(true);
       flushOptions = register(new FlushOptions()).setWaitForFlush(true).setAllowWriteStall(true);
       reclaimer = register(new RocksDbReclaimer(db, directory));
       resources.reclaimers().add(reclaimer);
@@ -112,7 +121,7 @@ final class RocksDatabase implements AutoCloseable {
   }
 
   static RocksDatabase create(Path directory, RocksDbResources resources, int staggerIndex)
-      throws RocksDBException {
+      throws RocksDBException, IOException {
     return new RocksDatabase(directory, /* create= */ true, resources, staggerIndex);
   }
 
@@ -121,8 +130,31 @@ final class RocksDatabase implements AutoCloseable {
    * acknowledged writes.
    */
   static RocksDatabase openExisting(Path directory, RocksDbResources resources, int staggerIndex)
-      throws RocksDBException {
+      throws RocksDBException, IOException {
     return new RocksDatabase(directory, /* create= */ false, resources, staggerIndex);
+  }
+
+  /** See {@link KvEngine#warm}. */
+  int warm(byte[] key) {
+    if (!closing.readLock().tryLock()) {
+      return 0;
+    }
+    try {
+      return db.isOwningHandle() ? Math.max(0, db.get(readOptions, key, NO_BUFFER)) : 0;
+    } catch (RocksDBException _) {
+      return 0;
+    } finally {
+      closing.readLock().unlock();
+    }
+  }
+
+  WriteOptions nextWriteOptions() {
+    return log.takesNextWrite() ? logged : unlogged;
+  }
+
+  void flush() throws RocksDBException {
+    db.flush(flushOptions);
+    log.onFlushed();
   }
 
   void checkpoint(Path directory) throws RocksDBException {
@@ -133,12 +165,15 @@ final class RocksDatabase implements AutoCloseable {
 
   @Override
   public void close() {
-    while (!handles.isEmpty()) {
-      try {
+    closing.writeLock().lock();
+    try {
+      while (!handles.isEmpty()) {
         handles.pop().close();
-      } catch (Exception e) {
-        throw new EngineException("cannot close the database", e);
       }
+    } catch (Exception e) {
+      throw new EngineException("cannot close the database", e);
+    } finally {
+      closing.writeLock().unlock();
     }
   }
 
@@ -205,6 +240,8 @@ final class RocksDatabase implements AutoCloseable {
         .setAllowConcurrentMemtableWrite(false)
         // A close must behave like a crash: only flush() makes writes durable.
         .setAvoidFlushDuringShutdown(true)
+        // RocksDB would reserve a memtable's size on the disk for each of its log files.
+        .setAllowFAllocate(false)
         .setManifestPreallocationSize(64L << 10)
         .setMaxManifestFileSize(8L << 20)
         .setInfoLogLevel(InfoLogLevel.WARN_LEVEL)

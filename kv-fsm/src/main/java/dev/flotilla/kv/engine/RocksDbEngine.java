@@ -10,10 +10,8 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
-import java.util.List;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
-import java.util.function.BiConsumer;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.PerfContext;
@@ -24,13 +22,14 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Slice;
 import org.rocksdb.Status;
 import org.rocksdb.WriteBatch;
+import org.rocksdb.WriteOptions;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
  * The production storage engine, based on RocksDB. Installing a checkpoint creates a new generation
- * (a database in a separate subdirectory) and switches to it atomically. One thread may write while
- * another reads; all other methods need exclusive access.
+ * (a database in a separate subdirectory) and switches to it atomically. One thread may write or
+ * take a checkpoint while another reads; all other methods need exclusive access.
  */
 public final class RocksDbEngine implements KvEngine {
   private static final Logger LOG = LoggerFactory.getLogger(RocksDbEngine.class);
@@ -112,20 +111,8 @@ public final class RocksDbEngine implements KvEngine {
   }
 
   @Override
-  public void tryMultiGet(List<byte[]> keys, BiConsumer<byte[], byte[]> found) {
-    checkOpen();
-    try {
-      // A null value means that the key is absent, is corrupt, or was not read because the values
-      // so far exceed the size limit in multiGetOptions.
-      List<byte[]> values = database.db.multiGetAsList(database.multiGetOptions, keys);
-      for (int i = 0; i < keys.size(); i++) {
-        if (values.get(i) != null) {
-          found.accept(keys.get(i), values.get(i));
-        }
-      }
-    } catch (RocksDBException e) {
-      throw failed("cannot read", e);
-    }
+  public int warm(byte[] key) {
+    return database.warm(key);
   }
 
   @Override
@@ -232,7 +219,7 @@ public final class RocksDbEngine implements KvEngine {
     // A new batch for each call, because a batch never shrinks its buffer.
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
-      writeWhenPossible(target);
+      writeWhenPossible(target, database.nextWriteOptions());
       writeCount.incrementAndGet();
       // The reclaimer estimates garbage to schedule compactions. newBytes() is the size of the
       // records that are known to overwrite nothing, and so create no garbage.
@@ -249,10 +236,10 @@ public final class RocksDbEngine implements KvEngine {
    * Waits until flushes and compactions have caught up. If one of them fails, the next attempt
    * throws its error.
    */
-  private void writeWhenPossible(WriteBatch target) throws RocksDBException {
+  private void writeWhenPossible(WriteBatch target, WriteOptions options) throws RocksDBException {
     for (boolean first = true; ; first = false) {
       try {
-        database.db.write(database.writeOptions, target);
+        database.db.write(options, target);
         return;
       } catch (RocksDBException e) {
         Status status = e.getStatus();
@@ -281,7 +268,7 @@ public final class RocksDbEngine implements KvEngine {
   public void flush() {
     checkOpen();
     try {
-      database.db.flush(database.flushOptions);
+      database.flush();
     } catch (RocksDBException e) {
       throw failed("cannot flush", e);
     }

@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.Cache;
 import org.rocksdb.Env;
 import org.rocksdb.LRUCache;
@@ -62,6 +63,7 @@ public final class RocksDbResources implements AutoCloseable {
   }
 
   private final Options options;
+  private final @Nullable String bootId;
   private final Env env;
   private final Cache cache;
   private final WriteBufferManager writeBufferManager;
@@ -77,6 +79,17 @@ public final class RocksDbResources implements AutoCloseable {
   }
 
   public RocksDbResources(Options options) {
+    this(options, /* bootId= */ null);
+  }
+
+  /**
+   * Creates the resources.
+   *
+   * @param bootId an id that changes when the machine restarts, which enables the engines' {@link
+   *     RocksDbLog logs}
+   */
+  public RocksDbResources(Options options, @Nullable String bootId) {
+    this.bootId = bootId;
     this.options = options;
     // The default Env belongs to the library and must not be closed.
     env = Env.getDefault();
@@ -138,6 +151,10 @@ public final class RocksDbResources implements AutoCloseable {
 
   Options options() {
     return options;
+  }
+
+  @Nullable String bootId() {
+    return bootId;
   }
 
   Env env() {

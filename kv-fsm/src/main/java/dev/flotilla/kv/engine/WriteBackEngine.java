@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.BiConsumer;
@@ -42,6 +43,12 @@ public final class WriteBackEngine implements KvEngine {
   private static final int FREED_BYTES_THRESHOLD = 1 << 20;
 
   /**
+   * So many written records are written back even if they fit into the cache, as when they replace
+   * each other. That bounds the log entries which a restart has to execute again.
+   */
+  static final int MAX_UNWRITTEN_RECORDS = 32_768;
+
+  /**
    * The total memory divided by the limit for short-lived records. Before a scan or a batch, these
    * records move to the active segment even if it is full, so they must fit into the cache's spare
    * capacity.
@@ -53,11 +60,7 @@ public final class WriteBackEngine implements KvEngine {
   private final int scannedPrefix;
   private WriteBackCache cache;
 
-  /**
-   * Serves cache misses from the engine, and holds the records that {@link #prefetch} has loaded.
-   */
-  private final ReadAhead readAhead;
-
+  private final ReadPool reads;
   private final ShortLivedRecords shortLived;
 
   /** The dirty records that are scanned frequently. Deleted keys have the value {@code ABSENT}. */
@@ -73,6 +76,9 @@ public final class WriteBackEngine implements KvEngine {
 
   /** The bytes that the dirty records will free in the engine. */
   private long freedBytes;
+
+  /** The number of records written since the last write-back began. */
+  private long unwrittenRecords;
 
   /** The size of the dirty records that overwrite nothing; see {@link KvWrites#newBytes}. */
   private long newBytes;
@@ -91,6 +97,11 @@ public final class WriteBackEngine implements KvEngine {
 
   private boolean closed;
 
+  /** Creates a cache that prefetches nothing. */
+  public WriteBackEngine(KvEngine engine, Executor executor, int bytes, int scannedPrefix) {
+    this(engine, executor, ReadPool.NONE, bytes, scannedPrefix);
+  }
+
   /**
    * Creates a cache in front of an engine.
    *
@@ -101,13 +112,14 @@ public final class WriteBackEngine implements KvEngine {
    * @param bytes the approximate total memory, at least 8 KiB
    * @param scannedPrefix the lowest two-byte prefix of the keys that are scanned frequently
    */
-  public WriteBackEngine(KvEngine engine, Executor executor, int bytes, int scannedPrefix) {
+  public WriteBackEngine(
+      KvEngine engine, Executor executor, ReadPool reads, int bytes, int scannedPrefix) {
     this.engine = engine;
     this.executor = executor;
     this.scannedPrefix = scannedPrefix;
     this.cache = new WriteBackCache(bytes / 5 * 4);
     this.sparseRanges = new SparseRanges(new Layers(), sparseRangeBytes(bytes));
-    this.readAhead = new ReadAhead(engine);
+    this.reads = reads;
     this.shortLived = new ShortLivedRecords(bytes / SHORT_LIVED_DIVISOR);
   }
 
@@ -131,7 +143,7 @@ public final class WriteBackEngine implements KvEngine {
     if (cached != null) {
       return KvEngine.isAbsent(cached) ? null : cached;
     }
-    byte[] stored = readAhead.get(key);
+    byte[] stored = reads.read(engine, key);
     if (!isFrequentlyScanned(key)) {
       cacheClean(key, stored == null ? KvEngine.ABSENT : stored);
     }
@@ -139,9 +151,16 @@ public final class WriteBackEngine implements KvEngine {
   }
 
   @Override
-  public void prefetch(Supplier<List<byte[]>> keys) {
+  public boolean readsAreSlow() {
+    return reads.isNeeded();
+  }
+
+  @Override
+  public CompletableFuture<?> prefetch(Supplier<List<byte[]>> keys) {
     checkOpen();
-    readAhead.prefetch(keys, key -> !isFrequentlyScanned(key) && !cache.has(key));
+    return reads.isNeeded()
+        ? reads.warm(engine, keys.get().stream().filter(key -> !cache.has(key)).toList())
+        : CompletableFuture.allOf();
   }
 
   private void cacheClean(byte[] key, byte[] value) {
@@ -185,12 +204,32 @@ public final class WriteBackEngine implements KvEngine {
   @Override
   public void recordFreedBytes(long bytes) {
     freedBytes += bytes;
-    if (freedBytes >= FREED_BYTES_THRESHOLD) {
-      runIgnoringFullDisk(() -> {
-        awaitBackgroundWrite();
+    startDeferredWrite();
+  }
+
+  @Override
+  public boolean hasDeferredWrite() {
+    return freedBytes >= FREED_BYTES_THRESHOLD
+        || unwrittenRecords >= MAX_UNWRITTEN_RECORDS
+        || flushCallback != null;
+  }
+
+  /** Starts a write-back that is due, unless it would have to wait for the previous one. */
+  private void startDeferredWrite() {
+    if (hasDeferredWrite()) {
+      releaseIfWritten();
+      if (backgroundWrite == null) {
         startBackgroundWrite();
-      });
+      }
     }
+  }
+
+  @Override
+  public void finishDeferredWrite() {
+    runIgnoringFullDisk(() -> {
+      awaitBackgroundWrite();
+      startBackgroundWrite();
+    });
   }
 
   @Override
@@ -220,7 +259,6 @@ public final class WriteBackEngine implements KvEngine {
     if (writes.isEmpty()) {
       return;
     }
-    readAhead.discard();
     SizeCounter size = new SizeCounter();
     writes.replay(size);
     if (!cache.fitsInSegment(size.maxBytes())) {
@@ -248,6 +286,8 @@ public final class WriteBackEngine implements KvEngine {
       }
     });
     newBytes += writes.newBytes();
+    unwrittenRecords += size.records;
+    startDeferredWrite();
   }
 
   private void buffer(byte[] key, byte[] value) {
@@ -285,9 +325,7 @@ public final class WriteBackEngine implements KvEngine {
     checkOpen();
     releaseIfWritten();
     if (backgroundWrite != null && flushCallback == null) {
-      // A background write is running, so leave this flush to the next one instead of waiting. In
-      // an idle group that write may come much later, which only lengthens the replay of the Raft
-      // log after a restart. A caller that must truncate that log urgently uses flush().
+      // A background write is running, so leave this flush to the next one instead of waiting.
       flushCallback = onDurable;
       return;
     }
@@ -303,6 +341,17 @@ public final class WriteBackEngine implements KvEngine {
     engine.checkpoint(directory);
   }
 
+  /**
+   * Takes the checkpoint at the end of a background write. The engine has exactly the present
+   * content then, because no later write begins before that one has ended.
+   */
+  @Override
+  public Runnable startCheckpoint(String directory) {
+    checkOpen();
+    awaitBackgroundWrite();
+    return startBackgroundWrite(directory)::awaitCheckpoint;
+  }
+
   @Override
   public void install(String directory) {
     checkOpen();
@@ -311,7 +360,6 @@ public final class WriteBackEngine implements KvEngine {
       // Kept for a retry, in case the install fails and the old content stays.
       backgroundWrite = backgroundWrite.retry();
     }
-    readAhead.discard();
     // Replace the whole content with the checkpoint in the directory.
     engine.install(directory);
     backgroundWrite = null;
@@ -321,6 +369,7 @@ public final class WriteBackEngine implements KvEngine {
     sparseRanges.clear();
     freedBytes = 0;
     newBytes = 0;
+    unwrittenRecords = 0;
     tree = newTree();
     frozenTree = newTree();
     treeBytes = 0;
@@ -344,23 +393,34 @@ public final class WriteBackEngine implements KvEngine {
     }
   }
 
+  private void startBackgroundWrite() {
+    var _ = startBackgroundWrite(/* checkpoint= */ null);
+  }
+
   /**
    * Freezes the dirty records and starts writing them in the background. No other background write
    * may be in progress.
    */
-  private void startBackgroundWrite() {
+  private BackgroundFlush startBackgroundWrite(@Nullable String checkpoint) {
     shortLived.drain(this::buffer);
     DirtySegment segment = cache.freeze();
     frozenTree = tree;
     tree = newTree();
     treeBytes = 0;
-    backgroundWrite =
+    BackgroundFlush started =
         new BackgroundFlush(
-            engine, new FrozenWrites(segment, frozenTree, newBytes), freedBytes, flushCallback);
+            engine,
+            new FrozenWrites(segment, frozenTree, newBytes),
+            freedBytes,
+            flushCallback,
+            checkpoint);
+    backgroundWrite = started;
+    unwrittenRecords = 0;
     newBytes = 0;
     freedBytes = 0;
     flushCallback = null;
-    executor.execute(backgroundWrite);
+    executor.execute(started);
+    return started;
   }
 
   /** Releases the frozen records if their write has ended, or throws its exception. */

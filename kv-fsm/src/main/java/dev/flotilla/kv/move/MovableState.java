@@ -59,7 +59,7 @@ public abstract class MovableState extends ReplicatedState {
 
   /**
    * Returns the number of client requests, including the reads that balancers report having served
-   * from their caches. Moves are throttled by how fast it grows.
+   * from their caches. Moves take smaller steps while it grows.
    */
   protected abstract long requestCount();
 

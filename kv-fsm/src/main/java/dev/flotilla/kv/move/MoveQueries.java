@@ -32,7 +32,7 @@ import java.util.BitSet;
 public final class MoveQueries {
   private static final int MAX_PAGE_BYTES = 1 << 20;
   private static final int MAX_SURVEY_RECORDS = 4_096;
-  private static final int MAX_SURVEY_BYTES = 4 << 20;
+  private static final int SURVEY_BYTES_PER_RECORD = 1 << 10;
 
   /** The group's replicated state, including its slot migrations. */
   private final MovableState state;
@@ -52,8 +52,7 @@ public final class MoveQueries {
           case REPORT -> ok().setReport(report());
           case OP_NOT_SET -> refused("no query this version knows");
         };
-    // The node that drives the move throttles it by the group's load, which it derives from this
-    // count of client requests.
+    // The node that drives the move takes smaller steps while this count of client requests grows.
     return result.setClockMillis(nowMillis).setRequests(state.requestCount()).build();
   }
 
@@ -129,8 +128,12 @@ public final class MoveQueries {
     if (slots == null) {
       return badSlots();
     }
+    int records =
+        survey.getMaxRecords() <= 0
+            ? MAX_SURVEY_RECORDS
+            : Math.min(survey.getMaxRecords(), MAX_SURVEY_RECORDS);
     SlotScan scan =
-        SlotScan.of(state, slots, survey.getFrom(), MAX_SURVEY_RECORDS, MAX_SURVEY_BYTES);
+        SlotScan.of(state, slots, survey.getFrom(), records, records * SURVEY_BYTES_PER_RECORD);
     MoveResult.Builder result = ok().setNext(scan.next());
     SlotSize.Builder size = null;
     long digest = 0;

@@ -12,6 +12,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.function.Function;
 import java.util.function.LongFunction;
+import java.util.function.Supplier;
 
 /**
  * The base class of Raft state machines that keep their state in a storage engine. Subclasses
@@ -82,14 +83,6 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     return expiry;
   }
 
-  /**
-   * Returns the keys of the records that the entries will probably read, for prefetching. The hint
-   * affects no result.
-   */
-  protected List<byte[]> likelyReads(List<CommittedEntry> entries) {
-    return List.of();
-  }
-
   /** Called after the entry's timestamp has advanced the clock, before the sweep. */
   protected void beginEntry(CommittedEntry entry) {}
 
@@ -145,7 +138,6 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     // Assume failure until the batch is complete. An exception may leave half of the batch's
     // changes in memory, and checkUsable() must then reject all later calls.
     failed = true;
-    engine.prefetch(() -> likelyReads(entries));
     List<List<byte[]>> results = new ArrayList<>(entries.size());
     AppliedPosition position = state.applied();
     for (CommittedEntry entry : entries) {
@@ -197,9 +189,32 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   }
 
   private void sweepUpTo(int records) {
-    for (ExpiryIndex.DueEntry due : expiry.due(state.clockMillis(), records)) {
-      sweep(due);
+    List<ExpiryIndex.DueEntry> due = expiry.due(state.clockMillis(), records);
+    if (due.size() > 1) {
+      prefetchRecords(() -> due.stream().map(ExpiryIndex.DueEntry::recordKey).toList());
     }
+    due.forEach(this::sweep);
+  }
+
+  /** Starts loading records that will be read soon; see {@link KvEngine#prefetch}. */
+  protected void prefetchRecords(Supplier<List<byte[]>> keys) {
+    var _ = engine.prefetch(keys);
+  }
+
+  @Override
+  public final boolean readsAreSlow() {
+    return engine.readsAreSlow();
+  }
+
+  @Override
+  public final boolean hasDeferredWrite() {
+    return engine.hasDeferredWrite();
+  }
+
+  @Override
+  public final void finishDeferredWrite() {
+    checkUsable();
+    engine.finishDeferredWrite();
   }
 
   @Override
@@ -229,6 +244,12 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     checkUsable();
     engine.checkpoint(directory);
     return state.applied();
+  }
+
+  @Override
+  public final PendingCheckpoint startCheckpoint(String directory) {
+    checkUsable();
+    return new PendingCheckpoint(state.applied(), engine.startCheckpoint(directory));
   }
 
   @Override

@@ -7,23 +7,17 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SizeSums;
-import dev.flotilla.proto.task.BackgroundBudget;
-import dev.flotilla.proto.task.RequestRate;
 import java.util.ArrayDeque;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.IntSupplier;
-import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Schedules a balancer's size scans, which total the sizes of stored keys, round-robin as
  * background work. Only one round (a set of concurrent requests, called steps, to different groups)
- * runs at a time, and rounds are throttled while clients keep a group busy. Any number of scans
+ * runs at a time, and the leaders hold its steps back while clients wait. Any number of scans
  * therefore puts no more load on the nodes than a single scan. Thread-safe.
  */
 final class SizeScanScheduler {
@@ -36,14 +30,7 @@ final class SizeScanScheduler {
   }
 
   private final KvService service;
-  private final LongSupplier nanoTime;
   private final RouterEnvironment.Timer timer;
-  private final IntSupplier minTimePercent;
-
-  /**
-   * The duty cycle of the scans, whose share of the time falls as the clients' request rate grows.
-   */
-  private final BackgroundBudget budget;
 
   /**
    * The unfinished scans, of which the head is running or scheduled. The queue needs no limit,
@@ -56,24 +43,11 @@ final class SizeScanScheduler {
       SizeScan scan,
       CallOptions options,
       Observer observer,
-      Map<Integer, RequestRate> rates,
       CompletableFuture<Optional<KvAnswer.Failed>> result) {}
 
-  /**
-   * Creates a scheduler.
-   *
-   * @param minTimePercent supplies the minimum percentage of time that scans get under load
-   */
-  SizeScanScheduler(
-      KvService service,
-      LongSupplier nanoTime,
-      RouterEnvironment.Timer timer,
-      IntSupplier minTimePercent) {
+  SizeScanScheduler(KvService service, RouterEnvironment.Timer timer) {
     this.service = service;
-    this.nanoTime = nanoTime;
     this.timer = timer;
-    this.minTimePercent = minTimePercent;
-    this.budget = new BackgroundBudget(nanoTime);
   }
 
   /**
@@ -85,8 +59,7 @@ final class SizeScanScheduler {
    */
   CompletableFuture<Optional<KvAnswer.Failed>> run(
       SizeScan scan, CallOptions options, Observer observer) {
-    QueuedScan queued =
-        new QueuedScan(scan, options, observer, new HashMap<>(), new CompletableFuture<>());
+    QueuedScan queued = new QueuedScan(scan, options, observer, new CompletableFuture<>());
     synchronized (queue) {
       queue.add(queued);
       if (queue.size() == 1) {
@@ -98,7 +71,7 @@ final class SizeScanScheduler {
 
   private void scheduleFirst() {
     QueuedScan first = queue.element();
-    timer.after(budget.pauseNanos(), () -> runAndRotate(first));
+    timer.after(0, () -> runAndRotate(first));
   }
 
   private void runAndRotate(QueuedScan queued) {
@@ -134,7 +107,6 @@ final class SizeScanScheduler {
     if (queued.result.isDone()) {
       return CompletableFuture.allOf();
     }
-    long startNanos = nanoTime.getAsLong();
     List<SizeStep> steps = queued.scan.nextRound(service.slots());
     List<CompletableFuture<KvAnswer>> answers =
         steps.stream()
@@ -147,31 +119,15 @@ final class SizeScanScheduler {
               for (int i = 0; i < steps.size(); i++) {
                 add(queued, steps.get(i), answers.get(i).join());
               }
-              chargeBudget(queued, nanoTime.getAsLong() - startNanos);
             },
             task -> timer.after(0, task));
   }
 
   private void add(QueuedScan queued, SizeStep step, KvAnswer answer) {
-    if (answer instanceof KvAnswer.KeySizes(int group, _, SizeSums sums)) {
+    if (answer instanceof KvAnswer.KeySizes(_, _, SizeSums sums)) {
       queued.scan.add(step, sums);
-      // Each response carries the group's counter of client requests, which measures its load.
-      queued
-          .rates
-          .computeIfAbsent(group, _ -> new RequestRate(nanoTime))
-          .observe(sums.getRequests());
     } else {
       queued.result.complete(Optional.of((KvAnswer.Failed) answer));
     }
-  }
-
-  private void chargeBudget(QueuedScan queued, long nanos) {
-    double maxRequestRate =
-        queued.rates.values().stream()
-            .mapToDouble(rate -> rate.perSecond().orElse(0))
-            .max()
-            .orElse(0);
-    budget.setFloorPercent(minTimePercent.getAsInt());
-    budget.spend(nanos, maxRequestRate);
   }
 }

@@ -21,7 +21,6 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -48,16 +47,9 @@ public final class SizesApi {
 
   private final SizeScanScheduler scheduler;
 
-  /**
-   * Creates the endpoint.
-   *
-   * @param floorPercent supplies the minimum percentage of time that background work gets under
-   *     load
-   */
-  public SizesApi(KvCalls calls, IntSupplier floorPercent) {
+  public SizesApi(KvCalls calls) {
     this.calls = calls;
-    this.scheduler =
-        new SizeScanScheduler(calls.service(), System::nanoTime, KvCalls::schedule, floorPercent);
+    this.scheduler = new SizeScanScheduler(calls.service(), KvCalls::schedule);
   }
 
   /** Returns the route, which accepts no request body. */

@@ -15,13 +15,11 @@ import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.operations.Site;
 import dev.flotilla.control.operations.SiteRoundTrip;
-import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.quota.QuotaStatus;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.control.v1.Restart;
 import dev.flotilla.proto.level.Levels;
-import dev.flotilla.proto.task.BackgroundBudget;
 import dev.flotilla.proto.task.PeriodicTask;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -153,17 +151,6 @@ public final class ClusterWatch implements AutoCloseable {
   /** Starts polling. */
   public void start() {
     poll();
-  }
-
-  /**
-   * Returns the configured share of time that background work, such as scanning key sizes, may use
-   * while clients keep the cluster busy.
-   */
-  public int backgroundPercent() {
-    ClusterState current = state;
-    return current == null
-        ? BackgroundBudget.DEFAULT_PERCENT
-        : PlacementSettings.of(current.placement()).backgroundPercent();
   }
 
   /** Updates the copy of the metadata group's topology records. */

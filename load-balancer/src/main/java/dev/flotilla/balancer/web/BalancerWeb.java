@@ -64,9 +64,7 @@ public final class BalancerWeb implements WebApplication, AutoCloseable {
     all.add(
         new ExchangeApi(services.service(), changeFeeds.service(), calls.newScanner(), changeFeeds)
             .route());
-    // Totals key sizes by prefix. Under load, such scans may use only backgroundPercent of the
-    // time. That setting comes from watch(), the poller of the nodes' status.
-    all.add(new SizesApi(calls, operatorServices.watch()::backgroundPercent).route());
+    all.add(new SizesApi(calls).route());
     // POST /api/write, which stores each payload under the next sequence number.
     all.add(new RecordApi(calls).route());
     NodeReachability nodeReachability =

@@ -99,10 +99,7 @@ public final class TxnLimits {
   /** The maximum number of keys or pages in one step of a large transaction. */
   public static final int MAX_LARGE_STEP_RECORDS = 1_024;
 
-  /**
-   * The number of keys or pages from which a step delays other clients noticeably, and is therefore
-   * throttled.
-   */
+  /** The number of keys or pages from which a step delays other clients noticeably. */
   public static final int HEAVY_STEP_RECORDS = 100;
 
   /**

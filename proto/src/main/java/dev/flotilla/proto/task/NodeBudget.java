@@ -1,53 +1,165 @@
 package dev.flotilla.proto.task;
 
+import java.util.EnumMap;
+import java.util.Map;
+import java.util.Objects;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles a node's snapshots and backups with one shared {@link BackgroundBudget}, which allows
- * them a smaller share of the time as client load grows. Thread-safe.
+ * Schedules all {@linkplain BackgroundKind background work} of a node. Thread-safe.
+ *
+ * <p>The <i>share</i> is the fraction of the time that each kind of work may use. It follows
+ * additive increase and multiplicative decrease: it halves after an interval in which clients
+ * waited too long, and otherwise rises a little. The signal is the clients' queueing delay and not
+ * their request rate, because slowed clients send less, which would give the background more time.
+ *
+ * <p><i>Debt</i> is a number from 0 to 1 that says how urgent a kind's backlog has become. It
+ * raises that kind's least share, so that its work ends under any load.
  */
 public final class NodeBudget {
+  public static final int DEFAULT_PERCENT = 10;
+
+  /** The queueing delay above which a request counts as late. */
+  static final long TARGET_DELAY_NANOS = 5_000_000L;
+
+  static final long INTERVAL_NANOS = 100_000_000L;
+
+  /** The longest wait of a step. It is well below the timeouts of those who send steps. */
+  static final long MAX_WAIT_NANOS = 1_000_000_000L;
+
+  private static final double INCREASE_PER_INTERVAL = 0.02;
+
+  /** The share halves if one in this many requests was late. */
+  private static final int REQUESTS_PER_LATE_ONE = 20;
+
+  /** A single late request may be one of the cluster's own, which come about once a second. */
+  private static final int MIN_LATE_REQUESTS = 2;
+
+  /** The share of a kind whose debt is 1. Clients keep the other half. */
+  private static final double FULL_DEBT_SHARE = 0.5;
+
+  /** A longer step was stalled, as by garbage collection, and says nothing about the next one. */
+  private static final long MAX_STEP_NANOS = 100_000_000L;
+
   /**
    * The assumed throughput that converts sent bytes to time. Most of their cost cannot be measured,
    * because it arises asynchronously and at the receiver.
    */
   private static final double SENT_BYTES_PER_SECOND = 128 << 20;
 
-  private final BackgroundBudget budget;
-  private final RequestRate rate;
-  private final LongSupplier requests;
-
-  /**
-   * Creates a budget.
-   *
-   * @param requests supplies the total number of requests that the node's replicas have served
-   */
-  public NodeBudget(LongSupplier nanoTime, LongSupplier requests) {
-    this.budget = new BackgroundBudget(nanoTime);
-    this.rate = new RequestRate(nanoTime);
-    this.requests = requests;
-    rate.observe(requests.getAsLong());
+  private static final class Work {
+    long nextStepNanos;
+    long averageStepNanos;
+    long waitedNanos;
+    double debt;
   }
 
-  /** Sets the minimum share of the time. A value of 100 disables throttling. */
-  public void setFloorPercent(int percent) {
-    budget.setFloorPercent(percent);
+  private final LongSupplier nanoTime;
+  private final Map<BackgroundKind, Work> works = new EnumMap<>(BackgroundKind.class);
+  private double floor = DEFAULT_PERCENT / 100.0;
+  private double share = 1;
+  private long intervalEndNanos;
+  private int requests;
+  private int lateRequests;
+  private long longestDelayNanos;
+
+  public NodeBudget(LongSupplier nanoTime) {
+    this.nanoTime = nanoTime;
+    this.intervalEndNanos = nanoTime.getAsLong() + INTERVAL_NANOS;
+    for (BackgroundKind kind : BackgroundKind.values()) {
+      Work work = new Work();
+      work.nextStepNanos = nanoTime.getAsLong();
+      works.put(kind, work);
+    }
+  }
+
+  /** Sets the least share. A value of 100 disables pacing. */
+  public synchronized void setFloorPercent(int percent) {
+    floor = Math.clamp(percent, 1, 100) / 100.0;
+  }
+
+  /** Records how long a client's request has waited in the node's queues. */
+  public synchronized void recordClientDelay(long nanos) {
+    endIntervals(nanoTime.getAsLong());
+    requests++;
+    lateRequests += nanos > TARGET_DELAY_NANOS ? 1 : 0;
+    longestDelayNanos = Math.max(longestDelayNanos, nanos);
   }
 
   /** Returns the share of the time that background work may currently use. */
-  public double share() {
-    return budget.share(requestsPerSecond());
+  public synchronized double share() {
+    endIntervals(nanoTime.getAsLong());
+    return Math.max(floor, share);
   }
 
-  /** Charges one unit of background work, and returns how many nanoseconds the next should wait. */
-  public long spend(long workNanos, long sentBytes) {
-    double perSecond = requestsPerSecond();
-    budget.spend(workNanos + Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND), perSecond);
-    return budget.share(perSecond) < 1 ? budget.pauseNanos() : 0;
+  private void endIntervals(long now) {
+    if (now - intervalEndNanos < 0) {
+      return;
+    }
+    long ended = 1 + (now - intervalEndNanos) / INTERVAL_NANOS;
+    intervalEndNanos += ended * INTERVAL_NANOS;
+    boolean wereLate =
+        lateRequests >= MIN_LATE_REQUESTS && lateRequests * REQUESTS_PER_LATE_ONE >= requests;
+    if (wereLate || longestDelayNanos > INTERVAL_NANOS) {
+      // A request reports its delay only at the end, so it also counts for the intervals before.
+      share = Math.max(floor, Math.scalb(share, (int) (-1 - longestDelayNanos / INTERVAL_NANOS)));
+      ended--;
+    }
+    share = Math.min(1, share + ended * INCREASE_PER_INTERVAL);
+    requests = 0;
+    lateRequests = 0;
+    longestDelayNanos = 0;
   }
 
-  private synchronized double requestsPerSecond() {
-    rate.observe(requests.getAsLong());
-    return rate.perSecond().orElse(0);
+  /** Records how long a step has occupied its state machine. */
+  public synchronized void recordStep(BackgroundKind kind, long nanos) {
+    Work work = work(kind);
+    long cost = Math.min(nanos, MAX_STEP_NANOS);
+    work.averageStepNanos =
+        work.averageStepNanos == 0 ? cost : (3 * work.averageStepNanos + cost) / 4;
+  }
+
+  /**
+   * Reserves the time for a step of the usual cost, and returns the nanoseconds until it may begin.
+   * Steps begin in the order of their reservations, so the groups of a node take turns.
+   *
+   * @param votersShare the least share among the other nodes that will apply the step
+   */
+  public synchronized long reserveStep(BackgroundKind kind, double votersShare, double debt) {
+    Work work = work(kind);
+    work.debt = debt;
+    double least = Math.max(floor, Math.max(kind.leastShare, debt * FULL_DEBT_SHARE));
+    long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
+    return reserve(work, cost, Math.max(least, Math.min(share(), votersShare)));
+  }
+
+  /** Charges a step of a file copy, and returns how many nanoseconds the next should wait. */
+  public synchronized long spend(long workNanos, long sentBytes) {
+    long cost = workNanos + Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND);
+    return reserve(work(BackgroundKind.FILE_COPY), cost, share());
+  }
+
+  private long reserve(Work work, long costNanos, double allowedShare) {
+    long now = nanoTime.getAsLong();
+    // Idle time earns no credit. A full share has no limit, because groups run in parallel.
+    long waitNanos = allowedShare < 1 ? Math.clamp(work.nextStepNanos - now, 0, MAX_WAIT_NANOS) : 0;
+    work.nextStepNanos = now + waitNanos + Math.round(costNanos / allowedShare);
+    work.waitedNanos += waitNanos;
+    return waitNanos;
+  }
+
+  /** Returns the total time for which the steps of a kind were held back. */
+  public synchronized long waitedNanos(BackgroundKind kind) {
+    return work(kind).waitedNanos;
+  }
+
+  /** Returns the debt at the kind's last step, or 0 if its work has ended. */
+  public synchronized double debt(BackgroundKind kind) {
+    Work work = work(kind);
+    return nanoTime.getAsLong() - work.nextStepNanos < MAX_WAIT_NANOS ? work.debt : 0;
+  }
+
+  private Work work(BackgroundKind kind) {
+    return Objects.requireNonNull(works.get(kind));
   }
 }

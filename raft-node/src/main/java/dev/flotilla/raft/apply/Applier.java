@@ -1,17 +1,16 @@
 package dev.flotilla.raft.apply;
 
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.client.v1.ErrorCode;
-import dev.flotilla.proto.client.v1.Outcome;
-import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.NoSpaceException;
+import dev.flotilla.raft.fsm.StateMachine.PendingCheckpoint;
 import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.raft.request.ClientCall;
@@ -21,7 +20,6 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
-import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
@@ -51,8 +49,8 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   /** Limits how long replies and progress reports wait for the end of a pass. */
   private static final int MAX_TASKS_PER_PASS = 1_024;
 
-  /** Limits how long a waiting query stays after its client has left. */
-  private static final long MAX_WAIT_NANOS = 1_000_000_000L;
+  /** The time without entries after which a state machine's deferred write is finished. */
+  private static final long IDLE_NANOS = 1_000_000_000L;
 
   private static final String STOPPED = "the node has stopped";
 
@@ -65,17 +63,28 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   private final ArrayDeque<ApplierWork> currentBatch = new ArrayDeque<>();
   private final ArrayList<StateMachineHandle> dirtyHandles = new ArrayList<>();
   private final ArrayDeque<ApplierWork> queue = new ArrayDeque<>();
+  private final ApplyTimes times;
+  private final QueryRunner queries;
   private volatile Runnable wakeUp = () -> {};
 
   public Applier(
       Clock clock,
       ApplyEvent.Listener listener,
       NodeMetrics metrics,
+      NodeBudget budget,
       SortedMap<Integer, StateMachineHandle> handles) {
     this.clock = clock;
     this.listener = listener;
     this.metrics = metrics;
     this.handles = handles;
+    this.times = new ApplyTimes(budget, metrics.clientDelay);
+    this.queries =
+        new QueryRunner(
+            clock,
+            replies,
+            times,
+            () -> wakeUp.run(),
+            (handle, cause) -> fail(handle, "answering a query", cause));
     // The first pass reports each state machine's position and next scheduled command; see
     // publish().
     handles.values().forEach(this::markDirty);
@@ -115,6 +124,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   /** Does the same as {@link #pass}, but leaves flushing the {@link #replies} to the caller. */
   long processQueue() {
     retryBlocked(clock.nanoTime());
+    handles.values().forEach(queries::answerLoaded);
     boolean more;
     synchronized (queue) {
       while (!queue.isEmpty() && currentBatch.size() < MAX_TASKS_PER_PASS) {
@@ -130,14 +140,53 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       handle.dirty = false;
     }
     dirtyHandles.clear();
-    long waitNanos = Math.min(expireWaiting(), untilRetryNanos());
+    long waitNanos = Math.min(runTimers(), untilRetryNanos());
     return more ? 0 : waitNanos;
+  }
+
+  /**
+   * Fails the requests that have timed out and finishes the writes of idle groups. Returns the
+   * nanoseconds until that is due again.
+   */
+  private long runTimers() {
+    long nowNanos = clock.nanoTime();
+    long nextNanos = Long.MAX_VALUE;
+    for (StateMachineHandle handle : handles.values()) {
+      nextNanos = Math.min(nextNanos, handle.blocked.expire(nowNanos, replies));
+      nextNanos = Math.min(nextNanos, queries.expire(handle, nowNanos));
+      if (handle.failure == null && handle.machine.hasDeferredWrite()) {
+        if (nowNanos - handle.appliedNanos >= IDLE_NANOS) {
+          handle.appliedNanos = nowNanos;
+          call(handle, "writing its state", handle.machine::finishDeferredWrite);
+        }
+        nextNanos = Math.min(nextNanos, handle.appliedNanos + IDLE_NANOS);
+      }
+    }
+    return nextNanos == Long.MAX_VALUE ? Long.MAX_VALUE : nextNanos - nowNanos;
+  }
+
+  private void call(StateMachineHandle handle, String operation, Runnable action) {
+    try {
+      if (handle.failure == null) {
+        action.run();
+      }
+    } catch (Throwable e) {
+      fail(handle, operation, e);
+    }
+  }
+
+  private void prefetch(StateMachineHandle handle, List<Entry> entries) {
+    call(
+        handle,
+        "prefetching records",
+        () -> handle.machine.prefetch(EntryPages.toCommittedEntries(entries)));
   }
 
   private void perform(ApplierWork work) {
     switch (work) {
       case ApplierWork.Apply apply -> runInOrder(handle(apply.group()), apply);
-      case ApplierWork.Query query -> query(handle(query.group()), query);
+      case ApplierWork.Query query -> queries.run(handle(query.group()), query);
+      case ApplierWork.Prefetch prefetch -> prefetch(handle(prefetch.group()), prefetch.entries());
       case ApplierWork.Install install -> runInOrder(handle(install.group()), install);
       case ApplierWork.Checkpoint checkpoint -> checkpoint(handle(checkpoint.group()), checkpoint);
       case ApplierWork.Flush flush -> flush(handle(flush.group()), flush.blocking());
@@ -253,8 +302,11 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     try {
       long startedNanos = clock.nanoTime();
       List<List<byte[]>> results = handle.machine.apply(EntryPages.toCommittedEntries(entries));
-      handle.metrics.apply.record(clock.nanoTime() - startedNanos);
+      handle.appliedNanos = clock.nanoTime();
+      handle.metrics.apply.record(handle.appliedNanos - startedNanos);
       EntryPages.checkApplied(handle, entries, results);
+      times.onApplied(
+          handle, entries.getFirst().index(), proposals, startedNanos, handle.appliedNanos);
       long commands = 0;
       for (List<byte[]> entryResults : results) {
         commands += entryResults.size();
@@ -270,7 +322,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       refuseProposals(proposals);
       return;
     }
-    answerWaiting(handle);
+    queries.answerWaiting(handle);
   }
 
   private void answer(
@@ -289,101 +341,12 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       }
       for (int i = 0; i < calls.size(); i++) {
         if (replies.answer(
-            calls.get(i), result(answers.get(i), proposal.term(), proposal.index()))) {
+            calls.get(i), QueryRunner.result(answers.get(i), proposal.term(), proposal.index()))) {
           applied++;
         }
       }
     }
     handle.metrics.proposalsApplied.addAndGet(applied);
-  }
-
-  private static Reply.Builder result(byte[] result, long term, long index) {
-    return Reply.newBuilder()
-        .setOutcome(Outcome.OUTCOME_APPLIED)
-        .setResult(UnsafeByteOperations.unsafeWrap(result))
-        .setTerm(term)
-        .setIndex(index);
-  }
-
-  private void query(StateMachineHandle handle, ApplierWork.Query query) {
-    if (handle.failure != null) {
-      refuse(query.calls());
-    } else if (handle.machine.applied().index() < query.minIndex()) {
-      handle.waiting.add(query);
-    } else {
-      answerQuery(handle, query);
-    }
-  }
-
-  private void answerQuery(StateMachineHandle handle, ApplierWork.Query query) {
-    long nowNanos = clock.nanoTime();
-    try {
-      long index = Math.max(query.minIndex(), handle.machine.applied().index());
-      int answered = 0;
-      for (ClientCall call : query.calls()) {
-        if (call.isAnswered()) {
-          continue;
-        }
-        if (call.isExpired(nowNanos)) {
-          replyTimeout(call);
-          continue;
-        }
-        // groupMillis is the group's replicated wall-clock time, against which TTLs are checked.
-        byte[] result = call.runQuery(handle.machine, query.groupMillis());
-        if (query.leaseEndNanos() != Long.MAX_VALUE && clock.nanoTime() >= query.leaseEndNanos()) {
-          // The leader's read lease ended during the read, so another leader may have committed
-          // newer writes (hazard H5).
-          replies.notApplied(call, ErrorCode.ERROR_CODE_NOT_LEADER, "the leader's lease ran out");
-          continue;
-        }
-        replies.answer(call, result(result, query.term(), index));
-        answered++;
-      }
-      handle.metrics.reads.addAndGet(answered);
-    } catch (Throwable e) {
-      fail(handle, "answering a query", e);
-      refuse(query.calls());
-    }
-  }
-
-  private void answerWaiting(StateMachineHandle handle) {
-    for (Iterator<ApplierWork.Query> all = handle.waiting.iterator(); all.hasNext(); ) {
-      ApplierWork.Query query = all.next();
-      if (handle.failure == null && handle.machine.applied().index() >= query.minIndex()) {
-        all.remove();
-        answerQuery(handle, query);
-        if (handle.failure != null) {
-          // The failure has cleared the queue that this loop iterates over.
-          return;
-        }
-      }
-    }
-  }
-
-  /**
-   * Fails the queries and blocked commands that have timed out, and returns the nanoseconds until
-   * the next timeout.
-   */
-  private long expireWaiting() {
-    long nowNanos = clock.nanoTime();
-    long nextNanos = Long.MAX_VALUE;
-    for (StateMachineHandle handle : handles.values()) {
-      nextNanos = Math.min(nextNanos, handle.blocked.expire(nowNanos, replies));
-      for (Iterator<ApplierWork.Query> all = handle.waiting.iterator(); all.hasNext(); ) {
-        long deadline = ClientCall.expire(all.next().calls(), nowNanos, this::replyTimeout);
-        nextNanos = Math.min(nextNanos, deadline);
-        if (deadline == Long.MAX_VALUE) {
-          all.remove();
-        }
-      }
-    }
-    return nextNanos == Long.MAX_VALUE
-        ? Long.MAX_VALUE
-        : Math.min(nextNanos - nowNanos, MAX_WAIT_NANOS);
-  }
-
-  private void replyTimeout(ClientCall query) {
-    replies.notApplied(query, ErrorCode.ERROR_CODE_TIMEOUT, "the query waited too long");
   }
 
   private void install(StateMachineHandle handle, ApplierWork.Install install) {
@@ -409,18 +372,17 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     }
     publish(handle);
     listener.onEvent(new ApplyEvent.Installed(handle.group, install.meta()));
-    answerWaiting(handle);
+    queries.answerWaiting(handle);
   }
 
   private void checkpoint(StateMachineHandle handle, ApplierWork.Checkpoint checkpoint) {
     if (handle.failure != null) {
       return;
     }
-    AppliedPosition position;
+    long startedNanos = clock.nanoTime();
+    PendingCheckpoint pending;
     try {
-      long startedNanos = clock.nanoTime();
-      position = handle.machine.checkpoint(checkpoint.staging());
-      handle.metrics.checkpoint.record(clock.nanoTime() - startedNanos);
+      pending = handle.machine.startCheckpoint(checkpoint.staging());
     } catch (Throwable e) {
       if (DiskFullException.isCauseOf(e)) {
         listener.onEvent(
@@ -431,7 +393,14 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
       return;
     }
     publish(handle);
-    listener.onEvent(new ApplyEvent.CheckpointTaken(handle.group, checkpoint.staging(), position));
+    Runnable finish =
+        () -> {
+          pending.finish().run();
+          handle.metrics.checkpoint.record(clock.nanoTime() - startedNanos);
+        };
+    listener.onEvent(
+        new ApplyEvent.CheckpointTaken(
+            handle.group, checkpoint.staging(), new PendingCheckpoint(pending.position(), finish)));
   }
 
   private void flush(StateMachineHandle handle, boolean blocking) {
@@ -526,10 +495,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
         operation,
         storage ? "the node" : "its replica",
         cause);
-    for (ApplierWork.Query query : handle.waiting) {
-      refuse(query.calls());
-    }
-    handle.waiting.clear();
+    handle.takeQueries().forEach(query -> queries.refuse(query.calls()));
     for (ApplierWork work : handle.blocked.takeAll()) {
       if (work instanceof ApplierWork.Apply apply) {
         refuseProposals(apply.proposals());
@@ -546,15 +512,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
   }
 
   private void refuseProposals(List<Proposal> proposals) {
-    proposals.forEach(proposal -> refuse(proposal.calls()));
-  }
-
-  /** Fails the calls. A command's outcome is reported as unknown ("in doubt"). */
-  private void refuse(List<ClientCall> calls) {
-    for (ClientCall call : calls) {
-      replies.failInDoubt(
-          call, ErrorCode.ERROR_CODE_REPLICA_FAILED, "the state machine of this replica failed");
-    }
+    proposals.forEach(proposal -> queries.refuse(proposal.calls()));
   }
 
   @Override
@@ -571,8 +529,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
 
   private void close(StateMachineHandle handle, String reason) {
     handle.blocked.takeAll().forEach(work -> abandon(work, reason));
-    handle.waiting.forEach(query -> abandon(query, reason));
-    handle.waiting.clear();
+    handle.takeQueries().forEach(query -> abandon(query, reason));
     try {
       handle.machine.close();
     } catch (RuntimeException e) {

@@ -46,7 +46,14 @@ public sealed interface ApplierWork {
       long term,
       long leaseEndNanos,
       long groupMillis)
-      implements GroupWork {}
+      implements GroupWork {
+    Query withCalls(List<ClientCall> others) {
+      return new Query(group, others, minIndex, term, leaseEndNanos, groupMillis);
+    }
+  }
+
+  /** Starts loading what the entries will read, which need not be committed. */
+  record Prefetch(int group, List<Entry> entries) implements GroupWork {}
 
   /**
    * Replaces the state with the snapshot in {@code directory}, whose log position is {@code meta}.

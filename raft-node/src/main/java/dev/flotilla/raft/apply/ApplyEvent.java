@@ -2,6 +2,7 @@ package dev.flotilla.raft.apply;
 
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.fsm.AppliedPosition;
+import dev.flotilla.raft.fsm.StateMachine.PendingCheckpoint;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.raft.snapshot.SnapshotStore.StoredSnapshot;
 import java.util.Optional;
@@ -50,7 +51,7 @@ public sealed interface ApplyEvent {
    */
   record CheckpointNeeded(int group, int peer, String staging) implements OfReplica {}
 
-  record CheckpointTaken(int group, String staging, AppliedPosition position)
+  record CheckpointTaken(int group, String staging, PendingCheckpoint checkpoint)
       implements OfReplica {}
 
   /** A checkpoint has been checksummed and stored as a snapshot, and can be sent to peers. */

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.apply;
 
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.env.Clock;
 import java.util.List;
@@ -22,10 +23,14 @@ public interface ApplyExecutor {
 
   /** Creates an executor. With a single worker, all groups share one queue. */
   static ApplyExecutor of(
-      int workers, Clock clock, ApplyEvent.Listener listener, NodeMetrics metrics) {
+      int workers,
+      Clock clock,
+      ApplyEvent.Listener listener,
+      NodeMetrics metrics,
+      NodeBudget budget) {
     return workers == 1
-        ? new Applier(clock, listener, metrics, new TreeMap<>())
-        : new ParallelAppliers(workers, clock, listener, metrics);
+        ? new Applier(clock, listener, metrics, budget, new TreeMap<>())
+        : new ParallelAppliers(workers, clock, listener, metrics, budget);
   }
 
   /**

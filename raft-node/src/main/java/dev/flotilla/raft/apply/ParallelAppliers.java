@@ -2,6 +2,7 @@ package dev.flotilla.raft.apply;
 
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.env.Clock;
 import java.util.ArrayList;
@@ -21,6 +22,7 @@ final class ParallelAppliers implements ApplyExecutor {
   private final Clock clock;
   private final ApplyEvent.Listener listener;
   private final NodeMetrics metrics;
+  private final NodeBudget budget;
   private final ApplyScheduler scheduler;
 
   /**
@@ -29,10 +31,16 @@ final class ParallelAppliers implements ApplyExecutor {
    */
   private final Map<Integer, Applier> appliers = new ConcurrentHashMap<>();
 
-  ParallelAppliers(int workers, Clock clock, ApplyEvent.Listener listener, NodeMetrics metrics) {
+  ParallelAppliers(
+      int workers,
+      Clock clock,
+      ApplyEvent.Listener listener,
+      NodeMetrics metrics,
+      NodeBudget budget) {
     this.clock = clock;
     this.listener = listener;
     this.metrics = metrics;
+    this.budget = budget;
     this.scheduler = new ApplyScheduler(workers, clock, metrics.applierBusyNanos);
   }
 
@@ -62,7 +70,7 @@ final class ParallelAppliers implements ApplyExecutor {
 
   private void open(ApplierWork.Open open) {
     // The applier starts with an empty map of state machines.
-    Applier applier = new Applier(clock, listener, metrics, new TreeMap<>());
+    Applier applier = new Applier(clock, listener, metrics, budget, new TreeMap<>());
     // The scheduler runs the queue and flushes the client replies. Registering returns the callback
     // with which the applier signals new work.
     applier.onWork(scheduler.register(applier::processQueue, applier.replies()));

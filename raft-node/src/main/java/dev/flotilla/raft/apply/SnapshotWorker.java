@@ -5,6 +5,7 @@ import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.env.Disk;
 import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.fsm.StateStorageException;
 import dev.flotilla.raft.snapshot.SnapshotDamagedException;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
 import dev.flotilla.raft.snapshot.SnapshotStore;
@@ -15,6 +16,7 @@ import java.io.UncheckedIOException;
 import java.util.ArrayDeque;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CancellationException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -57,20 +59,13 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
       int self,
       NodeEnvironment env,
       SnapshotExchange.Options options,
-      NodeBudget backgroundThrottle,
+      NodeBudget budget,
       ApplyEvent.Listener listener) {
     this.disk = env.disk();
     this.listener = listener;
     this.exchange =
         new SnapshotExchange(
-            self,
-            disk,
-            env.clock(),
-            env.transport(),
-            options,
-            backgroundThrottle,
-            env.memory(),
-            this);
+            self, disk, env.clock(), env.transport(), options, budget, env.memory(), this);
   }
 
   public SnapshotExchange exchange() {
@@ -87,14 +82,34 @@ public final class SnapshotWorker implements SnapshotExchange.Listener {
     submit(() -> sendOrStage(group, peer, term, minIndex));
   }
 
-  public void publish(int group, String staging, SnapshotMeta base, long timestampMillis) {
+  /** Finishes a checkpoint's files, and stores them as a snapshot. */
+  public void publish(
+      int group, String staging, Runnable finish, SnapshotMeta base, long timestampMillis) {
     submit(() -> {
+      if (!tryFinish(group, finish)) {
+        return;
+      }
       try {
         advance(new Publication(group, new StagedCheckpoint(disk, staging), base, timestampMillis));
       } catch (IOException e) {
         onPublishFailed(group, base, e);
       }
     });
+  }
+
+  private boolean tryFinish(int group, Runnable finish) {
+    try {
+      finish.run();
+      return true;
+    } catch (RuntimeException e) {
+      if (e instanceof CancellationException || DiskFullException.isCauseOf(e)) {
+        listener.onEvent(new ApplyEvent.SnapshotFailed(group, "not written: " + e.getMessage()));
+      } else {
+        int damaged = e instanceof StateStorageException state && state.isDamage() ? group : 0;
+        listener.onEvent(new ApplyEvent.StorageFailed("writing a checkpoint", damaged, e));
+      }
+      return false;
+    }
   }
 
   /**

@@ -1,10 +1,13 @@
 package dev.flotilla.raft.apply;
 
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -20,6 +23,18 @@ public final class StateMachineHandle {
 
   /** Queries for an index that is not applied yet, in order of arrival. */
   final ArrayDeque<ApplierWork.Query> waiting = new ArrayDeque<>();
+
+  /** Queries whose records are being loaded from the disk. */
+  final ArrayDeque<ApplierWork.Query> loading = new ArrayDeque<>();
+
+  /** A background step that the state machine has scheduled, with its index in the log. */
+  public record ScheduledStep(long index, BackgroundKind kind) {}
+
+  /** The last such step that this node proposed. Set by the event loop. */
+  public volatile @Nullable ScheduledStep scheduledStep;
+
+  /** When the last entry was applied. */
+  long appliedNanos;
 
   /** The entries and snapshots that cannot be applied until the disk has free space. */
   final BlockedApplies blocked = new BlockedApplies();
@@ -57,5 +72,14 @@ public final class StateMachineHandle {
     this.machine = machine;
     this.metrics = metrics;
     this.reportedPosition = machine.applied();
+  }
+
+  /** Removes and returns all queries that wait. */
+  List<ApplierWork.Query> takeQueries() {
+    List<ApplierWork.Query> all = new ArrayList<>(waiting);
+    all.addAll(loading);
+    waiting.clear();
+    loading.clear();
+    return all;
   }
 }

@@ -1,7 +1,11 @@
 package dev.flotilla.raft.fsm;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.task.BackgroundKind;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated state machine. The state is a deterministic function of the log: replicas that
@@ -67,6 +71,47 @@ public interface StateMachine extends AutoCloseable {
     return Optional.empty();
   }
 
+  /**
+   * Returns the kind of background work to which a command or query belongs, or null if it is a
+   * client's ordinary request. The leader holds such a step back while clients are waiting. Depends
+   * on nothing but the request; called for every request, from any thread.
+   */
+  default @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {
+    return null;
+  }
+
+  /**
+   * Returns whether reads wait for the disk, so that {@link #prefetch} and {@link #prefetchQuery}
+   * are worth calling. Called from any thread.
+   */
+  default boolean readsAreSlow() {
+    return false;
+  }
+
+  /**
+   * Starts loading what these entries will probably read, without waiting for it. The entries need
+   * not be committed, and the call affects no result.
+   */
+  default void prefetch(List<CommittedEntry> entries) {}
+
+  /**
+   * Starts loading what a query will probably read. Other work overtakes the query until the future
+   * completes, on any thread.
+   */
+  default CompletableFuture<?> prefetchQuery(byte[] query, boolean isRollCall) {
+    return CompletableFuture.allOf();
+  }
+
+  /**
+   * Returns whether a write to the disk was put off, because it would have made clients wait. If no
+   * further entry follows soon, the node calls {@link #finishDeferredWrite}.
+   */
+  default boolean hasDeferredWrite() {
+    return false;
+  }
+
+  default void finishDeferredWrite() {}
+
   /** Makes the state durable and returns the position that a restart would recover. */
   AppliedPosition flush();
 
@@ -84,6 +129,20 @@ public interface StateMachine extends AutoCloseable {
    * disk, and returns its position.
    */
   AppliedPosition checkpoint(String directory);
+
+  /** Like {@link #checkpoint}, but leaves the slow part to another thread. */
+  default PendingCheckpoint startCheckpoint(String directory) {
+    return new PendingCheckpoint(checkpoint(directory), () -> {});
+  }
+
+  /**
+   * A checkpoint whose content is fixed, but whose files may be incomplete.
+   *
+   * @param finish returns once the files are durable; runs on any thread. It throws what {@link
+   *     #checkpoint} would, or a {@link java.util.concurrent.CancellationException} if the state
+   *     was replaced or closed first
+   */
+  record PendingCheckpoint(AppliedPosition position, Runnable finish) {}
 
   /**
    * Replaces the whole state by a checkpoint; durable on return. The checkpoint's files are left in

@@ -99,6 +99,7 @@ final class ClientIngress {
     List<ClientCall> calls = new ArrayList<>(batch.getRequestsCount());
     for (Request request : batch.getRequestsList()) {
       ClientCall call = newCall(channel, request, nowNanos);
+      call.onQueued(nowNanos);
       if (internal) {
         call.markInternal();
       }

@@ -18,7 +18,6 @@ import dev.flotilla.raft.BackupRefusedException;
 import dev.flotilla.raft.BackupRefusedException.Reason;
 import dev.flotilla.raft.apply.ApplierWork;
 import dev.flotilla.raft.core.Entry;
-import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.replica.Replica;
 import dev.flotilla.raft.replica.ReplicaContext;
@@ -145,22 +144,28 @@ final class NodeBackup implements BackupHandler {
   @Override
   public CompletableFuture<OpenedCheckpoint> checkpoint(
       OpenCheckpointRequest request, String directory) {
-    return inspect(
-        request.getGroup(),
-        machine -> {
-          if (machine.applied().index() < request.getMinIndex()) {
-            throw refusal(Reason.UNAVAILABLE, "has not applied " + request.getMinIndex() + " yet");
-          }
-          AppliedPosition position = machine.checkpoint(directory);
-          return OpenedCheckpoint.newBuilder()
-              .setNode(context.options.node())
-              .setGroup(request.getGroup())
-              .setIndex(position.index())
-              .setTerm(position.term())
-              .setStateHash(machine.stateHash())
-              .setClockMillis(machine.clockMillis())
-              .build();
-        });
+    CompletableFuture<CompletableFuture<OpenedCheckpoint>> started =
+        inspect(
+            request.getGroup(),
+            machine -> {
+              if (machine.applied().index() < request.getMinIndex()) {
+                throw refusal(
+                    Reason.UNAVAILABLE, "has not applied " + request.getMinIndex() + " yet");
+              }
+              StateMachine.PendingCheckpoint pending = machine.startCheckpoint(directory);
+              OpenedCheckpoint opened =
+                  OpenedCheckpoint.newBuilder()
+                      .setNode(context.options.node())
+                      .setGroup(request.getGroup())
+                      .setIndex(pending.position().index())
+                      .setTerm(pending.position().term())
+                      .setStateHash(machine.stateHash())
+                      .setClockMillis(machine.clockMillis())
+                      .build();
+              return CompletableFuture.runAsync(pending.finish(), context.snapshots::submit)
+                  .thenApply(_ -> opened);
+            });
+    return started.thenCompose(finished -> finished);
   }
 
   /**

@@ -162,7 +162,7 @@ public final class NodeLoop {
       activeReplicas.forEach(Replica::tick);
       dispatchCalls();
       // A state machine can schedule a command for its leader to propose at a given time.
-      activeReplicas.forEach(Replica::proposeScheduledCommand);
+      activeReplicas.forEach(replica -> replica.scheduled.proposeIfDue());
       membershipChanges.advance();
       sendKeepAlives();
       syncAndSend();
@@ -380,6 +380,7 @@ public final class NodeLoop {
     long now = context.clock.nanoTime();
     context.metrics.fsync.record(now - startedNanos);
     context.nowNanos = Math.max(context.nowNanos, now);
+    context.syncedNanos = context.nowNanos;
     sealNanos = context.nowNanos + SEAL_AFTER_NANOS;
   }
 

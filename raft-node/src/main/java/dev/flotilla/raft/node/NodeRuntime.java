@@ -75,7 +75,6 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
 
   private final NodeMetrics metrics;
 
-  /** Throttles snapshots and backups as the rate of served client requests grows. */
   private final NodeBudget budget;
 
   /** The recent elections, failures and audited commands, for operators. */
@@ -110,10 +109,11 @@ public final class NodeRuntime implements NodeProvider.Node, AutoCloseable {
     this.events = events;
     NodeOptions.Limits limits = options.limits();
     queue = new EventQueue(limits.maxPeerBytes(), env.memory());
-    budget = new NodeBudget(env.clock()::nanoTime, metrics::served);
+    budget = new NodeBudget(env.clock()::nanoTime);
     snapshots = new SnapshotWorker(options.node(), env, options.snapshots(), budget, queue);
-    applier = ApplyExecutor.of(options.applyThreads(), env.clock(), queue, metrics);
-    ReplicaContext context = new ReplicaContext(options, env, metrics, events, applier, snapshots);
+    applier = ApplyExecutor.of(options.applyThreads(), env.clock(), queue, metrics, budget);
+    ReplicaContext context =
+        new ReplicaContext(options, env, metrics, events, applier, snapshots, budget);
     replicas = new ReplicaSet(context, queue, wal, onDisk, opener);
     recovered.forEach(replicas::add);
     loop = new NodeLoop(context, queue, wal, replicas, incarnation, fatal);

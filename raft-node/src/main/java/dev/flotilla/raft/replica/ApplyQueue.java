@@ -89,6 +89,9 @@ final class ApplyQueue {
 
   private long submittedBytes;
 
+  /** The last entry whose records the state machine was told to load. */
+  private long prefetchedIndex;
+
   /** The state machine's position, as last reported. */
   private AppliedPosition applied;
 
@@ -248,7 +251,27 @@ final class ApplyQueue {
     hashes.clear();
   }
 
+  /**
+   * Lets the state machine load the entries' records while they are being replicated. A replica
+   * that is behind does so in {@link #submit}, where the window bounds the entries' memory.
+   */
+  void onAppended(List<Entry> entries) {
+    if (!isBehind()) {
+      prefetch(entries);
+    }
+  }
+
+  private void prefetch(List<Entry> entries) {
+    if (stateMachine.machine.readsAreSlow()) {
+      prefetchedIndex = entries.getLast().index();
+      context.applier.submit(new ApplierWork.Prefetch(stateMachine.group, List.copyOf(entries)));
+    }
+  }
+
   void submit(List<Entry> entries) {
+    if (entries.getLast().index() > prefetchedIndex) {
+      prefetch(entries);
+    }
     List<PendingProposals.Proposal> proposals = new ArrayList<>(entries.size());
     long bytes = 0;
     for (int i = 0; i < entries.size(); i++) {
@@ -259,6 +282,7 @@ final class ApplyQueue {
       // another node proposed the entry.
       PendingProposals.Proposal proposal = requests.takeCommitted(entry.index(), entry.term());
       if (proposal != null) {
+        proposal.calls().getFirst().onQueued(context.nowNanos);
         proposals.add(proposal);
       }
     }
@@ -273,6 +297,7 @@ final class ApplyQueue {
   void submitReads(long term) {
     for (ReadyRead read : readyReads) {
       if (!read.batch().calls().isEmpty()) {
+        read.batch().calls().getFirst().onQueued(context.nowNanos);
         context.applier.submit(
             new ApplierWork.Query(
                 stateMachine.group,

@@ -5,6 +5,7 @@ import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LeaderHint;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.apply.ApplierWork;
 import dev.flotilla.raft.apply.StateMachineHandle;
@@ -21,7 +22,9 @@ import dev.flotilla.raft.request.ReplyOutbox;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.Set;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +54,16 @@ final class ClientRequests {
   private final LeaderClock leaderClock;
   private final PendingProposals proposals = new PendingProposals();
   private final PendingReads reads = new PendingReads();
+
+  private final Supplier<Set<Integer>> voters;
+
+  private record HeldStep(ClientCall call, long dueNanos) {}
+
+  /**
+   * The background steps that wait for their time. They are held back here, because committed
+   * entries cannot be reordered. The node's limit on in-flight requests bounds their number.
+   */
+  private final List<HeldStep> heldSteps = new ArrayList<>();
 
   private List<ClientCall> commands = new ArrayList<>();
   private List<ClientCall> queries = new ArrayList<>();
@@ -82,7 +95,12 @@ final class ClientRequests {
   /** Whether the disk has space to apply committed entries. */
   private boolean hasSpace = true;
 
-  ClientRequests(ReplicaContext context, StateMachineHandle handle, LeaderClock leaderClock) {
+  ClientRequests(
+      ReplicaContext context,
+      StateMachineHandle handle,
+      LeaderClock leaderClock,
+      Supplier<Set<Integer>> voters) {
+    this.voters = voters;
     this.context = context;
     this.group = handle.group;
     this.metrics = handle.metrics;
@@ -126,8 +144,40 @@ final class ClientRequests {
         && !(context.disk.hasHalfTheReserve(context.nowNanos) && stateMachine.leadsToSpace(bytes));
   }
 
-  /** Accepts or refuses a newly arrived request. */
+  /** Accepts, holds back or refuses a newly arrived request. */
   void add(ClientCall call) {
+    call.onDequeued(context.nowNanos, context.syncedNanos);
+    BackgroundKind kind =
+        stateMachine.backgroundKind(call.body(), call.kind() == ClientCall.Kind.COMMAND);
+    call.setBackground(kind);
+    long waitNanos = kind != null && leading ? reserveStep(kind, /* debt= */ 0) : 0;
+    if (waitNanos > 0) {
+      heldSteps.add(
+          new HeldStep(call, Math.min(context.nowNanos + waitNanos, call.deadlineNanos())));
+    } else {
+      admit(call);
+    }
+  }
+
+  /** Returns the nanoseconds until a background step may be proposed. */
+  long reserveStep(BackgroundKind kind, double debt) {
+    return context.budget.reserveStep(kind, context.leastBackgroundShare(voters.get()), debt);
+  }
+
+  /** Admits the background steps whose time has come, and returns whether there were any. */
+  boolean releaseDueSteps() {
+    return !heldSteps.isEmpty()
+        && heldSteps.removeIf(step -> {
+          boolean isDue = !leading || context.nowNanos - step.dueNanos >= 0;
+          if (isDue) {
+            admit(step.call);
+          }
+          return isDue;
+        });
+  }
+
+  private void admit(ClientCall call) {
+    call.onQueued(context.nowNanos);
     if (call.isExpired(context.nowNanos)) {
       refuse(call, ErrorCode.ERROR_CODE_TIMEOUT, "the request waited too long and was dropped");
       return;
@@ -348,16 +398,26 @@ final class ClientRequests {
   }
 
   long nextDeadlineNanos() {
-    return Math.min(proposals.nextDeadlineNanos(), reads.nextDeadlineNanos());
+    long deadline = Math.min(proposals.nextDeadlineNanos(), reads.nextDeadlineNanos());
+    for (int i = 0; i < heldSteps.size(); i++) {
+      deadline = Math.min(deadline, leading ? heldSteps.get(i).dueNanos : context.nowNanos);
+    }
+    return deadline;
   }
 
   boolean isIdle() {
-    return proposals.isEmpty() && reads.isEmpty() && !hasBatched() && !isDelaying();
+    return proposals.isEmpty()
+        && reads.isEmpty()
+        && !hasBatched()
+        && !isDelaying()
+        && heldSteps.isEmpty();
   }
 
   /** Fails all pending requests because the replica or the node stops. */
   void close(ErrorCode error, String message) {
     commands.addAll(release());
+    heldSteps.forEach(step -> commands.add(step.call));
+    heldSteps.clear();
     for (List<ClientCall> batched : List.of(commands, queries, leaseQueries)) {
       batched.forEach(call -> refuse(call, error, message));
       batched.clear();

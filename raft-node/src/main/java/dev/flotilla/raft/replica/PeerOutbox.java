@@ -1,6 +1,7 @@
 package dev.flotilla.raft.replica;
 
 import dev.flotilla.proto.raft.v1.MessageBatch;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.core.Effect;
 import dev.flotilla.raft.core.Entry;
 import dev.flotilla.raft.core.Message;
@@ -31,6 +32,7 @@ public final class PeerOutbox {
   private final Transport transport;
   private final Clock clock;
   private final DiskSpaceMonitor disk;
+  private final NodeBudget budget;
   private final long startedNanos;
   private final Map<Integer, Pending> immediate = new TreeMap<>();
   private final Map<Integer, Pending> afterDurable = new TreeMap<>();
@@ -47,10 +49,11 @@ public final class PeerOutbox {
    * @param disk the source of the disk status that is sent to peers, because a node that is low on
    *     space should not lead
    */
-  PeerOutbox(Transport transport, Clock clock, DiskSpaceMonitor disk) {
+  PeerOutbox(Transport transport, Clock clock, DiskSpaceMonitor disk, NodeBudget budget) {
     this.transport = transport;
     this.clock = clock;
     this.disk = disk;
+    this.budget = budget;
     this.startedNanos = clock.nanoTime();
   }
 
@@ -140,6 +143,7 @@ public final class PeerOutbox {
     return batch
         .setWallMillis(clock.wallMillis())
         .setUptimeMillis(uptimeMillis())
+        .setBackgroundPercent((int) Math.round(100 * budget.share()) % 100)
         .setDiskLow(disk.isLow(clock.nanoTime()))
         .build();
   }

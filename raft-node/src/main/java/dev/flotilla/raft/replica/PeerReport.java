@@ -8,11 +8,17 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
  * @param wallMillis the sender's wall-clock time, or 0 if unknown
  * @param keepAlive whether the batch is a keep-alive: idle groups pause their Raft heartbeats, and
  *     rely on this one message per node to know that it is up
+ * @param backgroundShare the share of the time that the sender has for background work
  */
-public record PeerReport(long wallMillis, boolean diskLow, boolean keepAlive, int uptimeMillis) {
+public record PeerReport(
+    long wallMillis, boolean diskLow, boolean keepAlive, int uptimeMillis, double backgroundShare) {
   public static final PeerReport NONE =
       new PeerReport(
-          /* wallMillis= */ 0, /* diskLow= */ false, /* keepAlive= */ false, /* uptimeMillis= */ 0);
+          /* wallMillis= */ 0,
+          /* diskLow= */ false,
+          /* keepAlive= */ false,
+          /* uptimeMillis= */ 0,
+          /* backgroundShare= */ 1);
 
   /** The cap on the reported uptime, which approximates the JIT warm-up time under load. */
   static final int MAX_UPTIME_MILLIS = 60_000;
@@ -22,7 +28,8 @@ public record PeerReport(long wallMillis, boolean diskLow, boolean keepAlive, in
         batch.getWallMillis(),
         batch.getDiskLow(),
         batch.getKeepAlive(),
-        Math.clamp(batch.getUptimeMillis(), 0, MAX_UPTIME_MILLIS));
+        Math.clamp(batch.getUptimeMillis(), 0, MAX_UPTIME_MILLIS),
+        batch.getBackgroundPercent() <= 0 ? 1 : batch.getBackgroundPercent() / 100.0);
   }
 
   /**

@@ -1,6 +1,5 @@
 package dev.flotilla.raft.replica;
 
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LeaderHint;
 import dev.flotilla.raft.GroupMetrics;
@@ -24,7 +23,6 @@ import dev.flotilla.raft.core.SnapshotMeta;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.log.GroupLog;
 import dev.flotilla.raft.request.ClientCall;
-import dev.flotilla.raft.request.CommandFrame;
 import dev.flotilla.raft.request.ReplyOutbox;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -60,6 +58,7 @@ public final class Replica implements Effects {
   public final ReplicaCuts cuts;
   public final ReplicaCompaction compaction;
   public final RollCallResponder rollCalls;
+  public final ScheduledCommands scheduled;
   private final ClientRequests requests;
   private final ReplicaSender sender;
   private final LeaderClock leaderClock;
@@ -70,7 +69,6 @@ public final class Replica implements Effects {
   private final ReplicaSnapshots snapshots;
   private final ApplyQueue applyQueue;
   private final ReplicaEvents events;
-  private final WakeSchedule wake = new WakeSchedule();
 
   /** The open replica's index in {@link ActiveReplicas}, which picks those that a pass visits. */
   int position = NO_POSITION;
@@ -90,8 +88,6 @@ public final class Replica implements Effects {
 
   /** The earliest time at which the node's rate limit on elections allows this replica's next. */
   private long nextElectionNanos = Long.MIN_VALUE;
-
-  private long wakeProposalId;
 
   /** The last membership change passed to the core, and why it was refused. */
   private long changeProposalId;
@@ -130,7 +126,10 @@ public final class Replica implements Effects {
     this.sender = new ReplicaSender(context, group, identity.incarnation(), leaderClock, metrics);
     this.rollCalls =
         new RollCallResponder(context, core, identity.incarnation(), leaderClock, stateMachine);
-    this.requests = new ClientRequests(context, stateMachine, leaderClock);
+    this.requests =
+        new ClientRequests(
+            context, stateMachine, leaderClock, () -> status().membership().voters());
+    this.scheduled = new ScheduledCommands(context, this, stateMachine, requests, leaderClock);
     this.applyQueue = new ApplyQueue(context, this, core, stateMachine, requests, leaderClock);
     this.transfers = new ReplicaTransfers(context, this);
     this.cuts = new ReplicaCuts(context, this, requests, applyQueue, leaderClock);
@@ -230,6 +229,9 @@ public final class Replica implements Effects {
       step(new Input.Tick());
     }
     requests.expire();
+    if (requests.releaseDueSteps()) {
+      submitBatched();
+    }
     cuts.tick();
     transfers.startIfDiskFull();
   }
@@ -271,7 +273,6 @@ public final class Replica implements Effects {
     } else if (draining) {
       requests.refuse(call, ErrorCode.ERROR_CODE_SHUTTING_DOWN, "this node is shutting down");
     } else {
-      wake.onClientRequest();
       requests.add(call);
     }
   }
@@ -308,7 +309,10 @@ public final class Replica implements Effects {
       case ApplyEvent.CheckpointNeeded wanted ->
           snapshots.startCheckpoint(wanted.peer(), wanted.staging());
       case ApplyEvent.CheckpointTaken taken ->
-          snapshots.checkpointTaken(taken.staging(), applyQueue.baseAt(taken.position()));
+          snapshots.checkpointTaken(
+              taken.staging(),
+              taken.checkpoint().finish(),
+              applyQueue.baseAt(taken.checkpoint().position()));
       case ApplyEvent.SnapshotPublished published ->
           snapshots.onPublished(published.snapshot(), term);
       case ApplyEvent.SnapshotFailed failed -> snapshotFailed(failed.reason());
@@ -333,7 +337,7 @@ public final class Replica implements Effects {
       step(new Input.Applied(index));
     }
     members.onApplied(index);
-    wake.update(event.wake(), index, context.nowNanos);
+    scheduled.schedule.update(event.wake(), index, context.nowNanos);
   }
 
   private void snapshotFailed(String reason) {
@@ -356,27 +360,8 @@ public final class Replica implements Effects {
     return failure == null && status().membershipStatus() == MembershipStatus.MEMBER;
   }
 
-  /** Proposes the command that the state machine has scheduled, if it is due. */
-  public void proposeScheduledCommand() {
-    if (!mayProposeScheduled()) {
-      return;
-    }
-    Optional<byte[]> command = wake.dueCommand(context.nowNanos, leaderClock.millis());
-    if (command.isEmpty()) {
-      return;
-    }
-    if (requests.lacksSpaceFor(UnsafeByteOperations.unsafeWrap(command.get()))) {
-      wake.onRefused(context.nowNanos);
-      return;
-    }
-    wakeProposalId = requests.nextId();
-    step(
-        new Input.Propose(
-            wakeProposalId, leaderClock.millis(), CommandFrame.encodeInternal(command.get())));
-  }
-
   /** Returns whether this replica may now propose the state machine's scheduled command. */
-  private boolean mayProposeScheduled() {
+  boolean mayProposeScheduled() {
     // While a cut is taken, requests are delayed and the log must not grow. An earlier leader may
     // already have proposed the command, so wait until its entries are applied, as they are once an
     // entry of this term is.
@@ -395,6 +380,7 @@ public final class Replica implements Effects {
         Entry last = append.entries().getLast();
         writtenIndex = last.index();
         writtenTerm = last.term();
+        applyQueue.onAppended(append.entries());
       }
       case Effect.PersistHardState hard -> {
         groupLog.setHardState(hard.hardState());
@@ -403,15 +389,15 @@ public final class Replica implements Effects {
       case Effect.Send send -> sender.send(send);
       case Effect.ApplyUpTo apply -> applyQueue.onCommitted(apply.index());
       case Effect.ProposalAccepted accepted -> {
-        if (accepted.proposalId() == wakeProposalId) {
-          wake.onProposed(accepted.index(), context.nowNanos);
+        if (scheduled.hasProposed(accepted.proposalId())) {
+          scheduled.onAccepted(accepted.index());
         } else if (accepted.proposalId() != changeProposalId) {
           requests.onAccepted(accepted.proposalId(), accepted.index(), accepted.term());
         }
       }
       case Effect.ProposalRefused refused -> {
-        if (refused.proposalId() == wakeProposalId) {
-          wake.onRefused(context.nowNanos);
+        if (scheduled.hasProposed(refused.proposalId())) {
+          scheduled.schedule.onRefused(context.nowNanos);
         } else if (refused.proposalId() == changeProposalId) {
           changeRefusal = refused.reason();
         } else {
@@ -467,7 +453,7 @@ public final class Replica implements Effects {
       if (role == Role.LEADER) {
         leaderClock.onElected();
       }
-      wake.forgetProposal();
+      scheduled.schedule.forgetProposal();
       if (led) {
         requests.onLeadershipLost(applyQueue.durableCommitIndex());
         snapshots.onLeadershipLost();
@@ -552,10 +538,7 @@ public final class Replica implements Effects {
             core.nextDeadlineNanos(), role == Role.LEADER ? Long.MIN_VALUE : nextElectionNanos);
     long deadline = Math.min(timeout, requests.nextDeadlineNanos());
     deadline = Math.min(deadline, cuts.nextDeadlineNanos());
-    if (mayProposeScheduled()) {
-      deadline = Math.min(deadline, wake.nextDeadlineNanos(context.nowNanos, leaderClock.millis()));
-    }
-    return deadline;
+    return Math.min(deadline, scheduled.nextDeadlineNanos());
   }
 
   /** Refuses new requests; those in flight are finished. */

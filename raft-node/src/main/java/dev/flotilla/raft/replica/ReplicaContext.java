@@ -1,5 +1,6 @@
 package dev.flotilla.raft.replica;
 
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeEnvironment;
 import dev.flotilla.raft.NodeEvents;
 import dev.flotilla.raft.NodeMetrics;
@@ -8,6 +9,7 @@ import dev.flotilla.raft.apply.ApplyExecutor;
 import dev.flotilla.raft.apply.SnapshotWorker;
 import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.request.ReplyOutbox;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -19,6 +21,8 @@ import java.util.SequencedSet;
  * event loop's thread.
  */
 public final class ReplicaContext {
+  private static final long SILENT_NANOS = 2_000_000_000L;
+
   public final NodeOptions options;
   public final NodeAddresses addresses;
 
@@ -31,6 +35,7 @@ public final class ReplicaContext {
   public final ApplyExecutor applier;
   public final SnapshotWorker snapshots;
   public final DiskSpaceMonitor disk;
+  final NodeBudget budget;
 
   /** The log of the node's recent events, such as elections. */
   public final NodeEvents events;
@@ -54,11 +59,20 @@ public final class ReplicaContext {
   /** The latest status received from each other node. */
   private final Map<Integer, PeerReport> reports = new HashMap<>();
 
+  /** When each other node last reported a limit on its background work. */
+  private final Map<Integer, Long> reportedNanos = new HashMap<>();
+
   /**
    * The monotonic time that is used for all inputs of one event-loop iteration. Updated again after
    * each fsync.
    */
   public long nowNanos;
+
+  /**
+   * When the last fsync ended. Waiting for an fsync is no queueing delay, because it takes as long
+   * without any background work.
+   */
+  public long syncedNanos;
 
   public ReplicaContext(
       NodeOptions options,
@@ -66,7 +80,8 @@ public final class ReplicaContext {
       NodeMetrics metrics,
       NodeEvents events,
       ApplyExecutor applier,
-      SnapshotWorker snapshots) {
+      SnapshotWorker snapshots,
+      NodeBudget budget) {
     this.options = options;
     this.addresses = new NodeAddresses(options);
     this.env = env;
@@ -74,11 +89,13 @@ public final class ReplicaContext {
     this.metrics = metrics;
     this.applier = applier;
     this.snapshots = snapshots;
+    this.budget = budget;
     this.disk = new DiskSpaceMonitor(env.disk(), options, metrics, events);
-    this.peers = new PeerOutbox(env.transport(), clock, disk);
+    this.peers = new PeerOutbox(env.transport(), clock, disk, budget);
     this.events = events;
     this.wallClocks = new WallClocks(options.node(), clock);
     this.nowNanos = clock.nanoTime();
+    this.syncedNanos = nowNanos;
   }
 
   public boolean anyWaitsToApply() {
@@ -97,9 +114,23 @@ public final class ReplicaContext {
 
   public void recordReport(int node, PeerReport report) {
     reports.put(node, report);
+    if (report.backgroundShare() < 1) {
+      reportedNanos.put(node, nowNanos);
+    }
     if (report.wallMillis() > 0) {
       wallClocks.record(node, report.wallMillis(), nowNanos);
     }
+  }
+
+  /** Returns the least background share among these nodes, leaving out those that are silent. */
+  double leastBackgroundShare(Collection<Integer> nodes) {
+    double least = 1;
+    for (int node : nodes) {
+      if (nowNanos - reportedNanos.getOrDefault(node, nowNanos) < SILENT_NANOS) {
+        least = Math.min(least, reportOf(node).backgroundShare());
+      }
+    }
+    return least;
   }
 
   PeerReport reportOf(int node) {

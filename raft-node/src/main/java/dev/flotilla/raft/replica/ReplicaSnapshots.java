@@ -57,9 +57,9 @@ final class ReplicaSnapshots {
     context.applier.submit(new ApplierWork.Checkpoint(group, staging));
   }
 
-  void checkpointTaken(String staging, SnapshotMeta base) {
+  void checkpointTaken(String staging, Runnable finish, SnapshotMeta base) {
     metrics.snapshotsTaken.incrementAndGet();
-    context.snapshots.publish(group, staging, base, context.clock.wallMillis());
+    context.snapshots.publish(group, staging, finish, base, context.clock.wallMillis());
   }
 
   void onPublished(StoredSnapshot snapshot, long term) {

@@ -3,6 +3,7 @@ package dev.flotilla.raft.replica;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.Arrays;
 import java.util.Optional;
+import java.util.OptionalLong;
 
 /**
  * Decides when a leader proposes a wake-up: a command that the state machine has scheduled for
@@ -24,37 +25,53 @@ final class WakeSchedule {
    */
   private static final long REPEAT_NANOS = 1_000_000_000L;
 
-  /**
-   * While clients are busy, each command is followed by a pause as long as the command took, up to
-   * this limit. Background work such as a mass expiry then leaves them half of the group's time.
-   */
-  private static final long MAX_YIELD_NANOS = 50_000_000L;
+  /** The age of a backlog at which its debt is 1. */
+  static final long FULL_DEBT_NANOS = 600_000_000_000L;
+
+  /** Holds back background work. */
+  interface Pacer {
+    /** Reserves the time for a command, and returns the nanoseconds until it may be proposed. */
+    long reserve(byte[] command, double debt);
+  }
 
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
+  private final Pacer pacer;
   private Optional<Wake> scheduled = Optional.empty();
 
   /** Index of the proposed command, or 0 if none is in flight. */
   private long proposedIndex;
 
-  private long proposedNanos;
-  private boolean clientsWaited;
-
   private long notBeforeNanos = Long.MIN_VALUE;
+
+  /** Whether the next proposal has its reservation. */
+  private boolean isReserved;
+
+  /** Since when each command was followed by one that was due at once, or empty. */
+  private OptionalLong backlogSinceNanos = OptionalLong.empty();
+
+  WakeSchedule(Pacer pacer) {
+    this.pacer = pacer;
+  }
 
   /** Records the state machine's applied index and its next wake-up. */
   void update(Optional<Wake> wake, long appliedIndex, long nowNanos) {
     if (proposedIndex != 0 && appliedIndex >= proposedIndex) {
       proposedIndex = 0;
-      long yieldNanos = clientsWaited ? Math.min(nowNanos - proposedNanos, MAX_YIELD_NANOS) : 0;
-      notBeforeNanos = nowNanos + (same(scheduled, wake) ? REPEAT_NANOS : yieldNanos);
+      notBeforeNanos = nowNanos + (same(scheduled, wake) ? REPEAT_NANOS : 0);
     }
     scheduled = wake;
+    if (wake.isEmpty() || wake.get().atMillis() != 0) {
+      backlogSinceNanos = OptionalLong.empty();
+    } else if (backlogSinceNanos.isEmpty()) {
+      backlogSinceNanos = OptionalLong.of(nowNanos);
+    }
   }
 
   /** Called after a role change, because earlier proposals may be lost. */
   void forgetProposal() {
     proposedIndex = 0;
+    isReserved = false;
     notBeforeNanos = Long.MIN_VALUE;
   }
 
@@ -64,17 +81,21 @@ final class WakeSchedule {
       return Optional.empty();
     }
     Wake wake = scheduled.get();
-    return wake.atMillis() <= groupMillis ? Optional.of(wake.command()) : Optional.empty();
+    if (wake.atMillis() > groupMillis) {
+      return Optional.empty();
+    }
+    if (!isReserved) {
+      isReserved = true;
+      double ageNanos = (double) (nowNanos - backlogSinceNanos.orElse(nowNanos));
+      notBeforeNanos =
+          nowNanos + pacer.reserve(wake.command(), Math.min(1, ageNanos / FULL_DEBT_NANOS));
+    }
+    return nowNanos < notBeforeNanos ? Optional.empty() : Optional.of(wake.command());
   }
 
-  void onProposed(long index, long nowNanos) {
+  void onProposed(long index) {
     proposedIndex = index;
-    proposedNanos = nowNanos;
-    clientsWaited = false;
-  }
-
-  void onClientRequest() {
-    clientsWaited = true;
+    isReserved = false;
   }
 
   /** Delays the next attempt after the proposal was refused. */

@@ -4,10 +4,12 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.ClientChannel;
 import dev.flotilla.raft.fsm.StateMachine;
 import java.util.List;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -36,6 +38,10 @@ public final class ClientCall {
   private boolean answered;
   private boolean internal;
   private @Nullable Reply replyFields;
+  private @Nullable BackgroundKind background;
+  private long queuedAtNanos;
+  private long delayNanos;
+  private @Nullable CompletableFuture<?> prefetch;
 
   public enum Kind {
     COMMAND,
@@ -98,6 +104,46 @@ public final class ClientCall {
 
   public boolean isInternal() {
     return internal;
+  }
+
+  /** Returns the kind of background work, or null for an ordinary request. */
+  public @Nullable BackgroundKind background() {
+    return background;
+  }
+
+  public void setBackground(@Nullable BackgroundKind kind) {
+    background = kind;
+  }
+
+  /** Records that the call begins to wait for another thread. */
+  public void onQueued(long nowNanos) {
+    queuedAtNanos = nowNanos;
+  }
+
+  /**
+   * Ends a wait, and returns the call's queueing delay so far.
+   *
+   * @param countedFromNanos earlier waiting does not count
+   */
+  public long onDequeued(long nowNanos, long countedFromNanos) {
+    delayNanos += Math.max(0, nowNanos - Math.max(queuedAtNanos, countedFromNanos));
+    return delayNanos;
+  }
+
+  /**
+   * Starts loading what this query will read, unless that was done before, and returns whether the
+   * query should wait for it.
+   *
+   * @param onLoaded runs on any thread when the wait is over
+   */
+  public boolean awaitsPrefetch(StateMachine machine, Runnable onLoaded) {
+    if (prefetch == null && machine.readsAreSlow()) {
+      prefetch = machine.prefetchQuery(body().toByteArray(), kind == Kind.ROLL_CALL);
+      if (!prefetch.isDone()) {
+        var _ = prefetch.whenComplete((_, _) -> onLoaded.run());
+      }
+    }
+    return prefetch != null && !prefetch.isDone();
   }
 
   public int bytes() {

@@ -43,10 +43,9 @@ final class OutgoingTransfer implements AutoCloseable {
   static final long STREAM_FULL_NANOS = 5_000_000L;
 
   /**
-   * The rate below which the background budget (which slows a node's snapshots and backups as
-   * client load grows) never throttles a transfer. The leader retains the entries that follow the
-   * snapshot only as long as a transfer at 8 MiB per second takes. After a slower transfer they
-   * might be compacted, and the peer would need one snapshot after another.
+   * The rate below which the background budget never throttles a transfer. The leader retains the
+   * entries that follow the snapshot only as long as a transfer at 8 MiB per second takes. After a
+   * slower transfer they might be compacted, and the peer would need one snapshot after another.
    */
   private static final long MIN_BYTES_PER_SECOND = 12 << 20;
 

@@ -136,7 +136,7 @@ public final class SnapshotExchange {
   /**
    * Creates an instance.
    *
-   * @param backgroundBudget slows the node's snapshots and backups as client load grows
+   * @param backgroundBudget paces the transfers
    */
   public SnapshotExchange(
       int self,

@@ -200,7 +200,7 @@ public final class FieldReclaimer {
           context.environment.loop(),
           answer -> {
             if (answer instanceof KvAnswer.ExpiredFieldKeys due) {
-              reclaimAll(due.page(), startNanos);
+              reclaimAll(due.page());
             } else {
               pause(TICK_NANOS);
             }
@@ -211,7 +211,7 @@ public final class FieldReclaimer {
      * Starts a job for each key of the page. The poller waits at most one second for the jobs,
      * because a long-running transaction may lock a key for minutes.
      */
-    private void reclaimAll(DueKeyPage page, long startNanos) {
+    private void reclaimAll(DueKeyPage page) {
       List<ByteString> keys =
           page.getKeysList().stream()
               .filter(key -> !busyKeys.contains(key))
@@ -234,7 +234,7 @@ public final class FieldReclaimer {
           context.environment.loop(),
           _ -> {
             cursor = page.getNext();
-            pause(pauseAfter(page, context.nanoTime() - startNanos));
+            pause(pauseAfter(page));
           });
     }
 
@@ -253,10 +253,9 @@ public final class FieldReclaimer {
       }
     }
 
-    private long pauseAfter(DueKeyPage page, long elapsedNanos) {
+    private long pauseAfter(DueKeyPage page) {
       if (hasBacklog || !cursor.isEmpty()) {
-        return Math.min(
-            elapsedNanos, MIN_PAUSE_NANOS); // The pause leaves time for client commands.
+        return 0; // the leader holds the next poll back while clients wait
       }
       if (hasNearDeadline.get() || page.getKeysCount() > 0) {
         return MIN_PAUSE_NANOS;

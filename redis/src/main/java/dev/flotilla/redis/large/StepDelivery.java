@@ -36,6 +36,9 @@ abstract class StepDelivery<T> {
    */
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(15);
 
+  /** The size of a step, which a group applies in a few milliseconds. */
+  private static final int STEP_BYTES = TxnLimits.LARGE_STEP_BYTES / 4;
+
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
   private static final long MAX_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
@@ -124,40 +127,16 @@ abstract class StepDelivery<T> {
         to < queue.size() && to - from < maxRecordsPerStep;
         to++) {
       bytes += bytesOf(queue.get(to));
-      if (bytes > TxnLimits.LARGE_STEP_BYTES) {
+      if (bytes > STEP_BYTES) {
         break;
       }
     }
     List<T> items = queue.subList(from, to);
     StepRequest step = step(items, slotOf(items.getFirst()));
-    // A heavy step is a large write. Reads do not count, because followers do not apply them.
-    boolean isHeavy =
-        step.isWrite()
-            && (items.size() >= TxnLimits.HEAVY_STEP_RECORDS
-                || step.bytes() > TxnLimits.LARGE_STEP_BYTES / 4);
-    long sentNanos = environment.nanoTime();
     LoopFutures.thenAccept(
         router.executeStep(step, ClusterTimeouts.callOptions(router)),
         environment.loop(),
-        answer -> {
-          Runnable next = () -> runGuarded(() -> onResponse(queue, from, items, answer));
-          if (isHeavy) {
-            environment.after(
-                pauseAfter(environment.nanoTime() - sentNanos), environment.loop(), next);
-          } else {
-            next.run();
-          }
-        });
-  }
-
-  /**
-   * Returns the pause after a heavy step: half the step's duration, less the network round-trip
-   * time. The leader responds before the followers have applied the step. Without a pause, steps
-   * would pile up on the followers' nodes, and delay the requests of the other groups that those
-   * nodes lead.
-   */
-  private long pauseAfter(long stepNanos) {
-    return Math.clamp(stepNanos / 2 - router.wanRttNanos(), 0, MAX_PAUSE_NANOS);
+        answer -> runGuarded(() -> onResponse(queue, from, items, answer)));
   }
 
   private void onResponse(List<T> queue, int from, List<T> items, GroupAnswer answer) {

@@ -18,8 +18,10 @@ import dev.flotilla.proto.source.v1.ReadRecordRequest;
 import dev.flotilla.proto.source.v1.RecordReply;
 import dev.flotilla.proto.source.v1.TakeCutRequest;
 import dev.flotilla.proto.source.v1.UpdateRecordRequest;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.NodeHandler;
 import dev.flotilla.raft.backup.PinnedCheckpoints;
+import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.transport.NodeServer;
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
@@ -30,6 +32,7 @@ import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -57,7 +60,8 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
   private final PinnedCheckpoints checkpoints;
 
   private final Executor fileExecutor;
-  private final ThrottledReads reads;
+  private final Clock clock;
+  private final NodeBudget budget;
   private final Supplier<Optional<ClusterState>> state;
   private final Supplier<Optional<MetaBackups>> metaBackups;
   private final Semaphore callPermits = new Semaphore(MAX_CALLS);
@@ -72,13 +76,15 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
       NodeHandler node,
       PinnedCheckpoints checkpoints,
       Executor fileExecutor,
-      ThrottledReads reads,
+      Clock clock,
+      NodeBudget budget,
       Supplier<Optional<ClusterState>> state,
       Supplier<Optional<MetaBackups>> metaBackups) {
     this.node = node;
     this.checkpoints = checkpoints;
     this.fileExecutor = fileExecutor;
-    this.reads = reads;
+    this.clock = clock;
+    this.budget = budget;
     this.state = state;
     this.metaBackups = metaBackups;
   }
@@ -235,8 +241,18 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
     return Status.UNAVAILABLE.withDescription(reason).asRuntimeException();
   }
 
+  /** Reads, and delays the response for as long as the node's budget says. No thread waits. */
   private <T> CompletableFuture<T> readThrottled(long sentBytes, Callable<T> work) {
-    return startOnFileThread(() -> reads.read(sentBytes, work));
+    return startOnFileThread(() -> {
+      long startNanos = clock.nanoTime();
+      T result = work.call();
+      long delayNanos = budget.spend(clock.nanoTime() - startNanos, sentBytes);
+      return delayNanos == 0
+          ? CompletableFuture.completedFuture(result)
+          : CompletableFuture.supplyAsync(
+              () -> result,
+              CompletableFuture.delayedExecutor(delayNanos, TimeUnit.NANOSECONDS, fileExecutor));
+    });
   }
 
   private <T> CompletableFuture<T> supplyOnFileThread(Callable<T> work) {

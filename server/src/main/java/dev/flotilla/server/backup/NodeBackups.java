@@ -16,7 +16,6 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
-import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
@@ -69,16 +68,12 @@ public final class NodeBackups implements AutoCloseable {
     this.node = node;
     checkpoints =
         new PinnedCheckpoints(node.backup(), env, RESERVE_FACTOR * diskReserveBytes, fileExecutor);
-    ThrottledReads reads = new ThrottledReads(env.clock()::nanoTime, budget, this::schedule);
     sourceService =
-        new BackupSourceService(node, checkpoints, fileExecutor, reads, state, () -> metaBackups);
+        new BackupSourceService(
+            node, checkpoints, fileExecutor, env.clock(), budget, state, () -> metaBackups);
     Tasks.PROCESS
         .named("expire-checkpoints")
         .repeat(fileExecutor, EXPIRY_INTERVAL, EXPIRY_INTERVAL, checkpoints::expire);
-  }
-
-  private void schedule(long nanos, Runnable task) {
-    var _ = fileExecutor.schedule(task, nanos, TimeUnit.NANOSECONDS);
   }
 
   public BindableService sourceService() {

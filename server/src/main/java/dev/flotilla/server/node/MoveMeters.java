@@ -14,7 +14,6 @@ final class MoveMeters implements MoveListener {
   private final LongAdder failed = new LongAdder();
   private final LongAdder slots = new LongAdder();
   private final LongAdder bytes = new LongAdder();
-  private final LongAdder throttledNanos = new LongAdder();
 
   /** The durations for which migrating slots were frozen, that is, unavailable to clients. */
   private final DurationStat pauses = new DurationStat();
@@ -36,20 +35,11 @@ final class MoveMeters implements MoveListener {
     pauses.record(nanos);
   }
 
-  @Override
-  public void onThrottled(long nanos) {
-    throttledNanos.add(nanos);
-  }
-
   void addTo(MetricsPage page) {
     page.counter("move_completed", "Slot migrations completed.", completed);
     page.counter("move_failed", "Failed attempts to migrate slots; they are retried.", failed);
     page.counter("move_slots", "Slots that have moved.", slots);
     page.counter("move_bytes", "Bytes of keys and values in the slots that have moved.", bytes);
-    page.counter(
-        "move_rest_seconds",
-        "Time for which slot migrations were throttled in favour of clients.",
-        throttledNanos.sum() / 1e9);
     page.timer("move_pause", "Time for which slots were frozen during a migration.", pauses);
   }
 }

@@ -148,7 +148,6 @@ public final class NodeInstance {
       health =
           cleanup.add(
               new NodeHealthSource(self, layoutTracker, node.metrics(), stateMachines, network));
-      // node.budget() is the throttle for the node's background work.
       long reserveBytes = config.tuning().limits().diskReserveBytes();
       backups =
           cleanup.add(

@@ -6,6 +6,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.mvcc.MvccStateMachine;
 import dev.flotilla.net.Network;
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.proto.task.Tasks;
 import dev.flotilla.raft.GroupMetrics;
@@ -47,6 +48,7 @@ record NodeMeters(
   String scrape() {
     MetricsPage page = MetricsPage.of(self.name());
     addNodeMetrics(page, metrics);
+    addBackgroundMetrics(page);
     addConnectionMetrics(page);
     addMemoryMetrics(page);
     moves.addTo(page);
@@ -74,10 +76,6 @@ record NodeMeters(
         "node_applier_busy_ratio",
         "Fraction of the uptime in which the node's state machines were busy.",
         source.applierBusyRatio(System.nanoTime()));
-    page.gauge(
-        "node_background_ratio",
-        "Fraction of the time that the node's snapshots and backups may use; 1 without client load.",
-        budget.share());
     page.counter("node_requests", "Requests accepted from clients.", source.requestsReceived);
     page.counter(
         "node_requests_overloaded",
@@ -104,6 +102,32 @@ record NodeMeters(
     File directory = self.directory().toFile();
     page.gauge("disk_usable_bytes", "Free space on the node's disk.", directory.getUsableSpace());
     page.gauge("disk_total_bytes", "Size of the node's disk.", directory.getTotalSpace());
+  }
+
+  private void addBackgroundMetrics(MetricsPage page) {
+    page.timer(
+        "node_client_delay",
+        "Time for which batches of clients' requests waited in the node's queues, without fsyncs.",
+        metrics.clientDelay);
+    page.gauge(
+        "node_background_ratio",
+        "Fraction of the time that the node's snapshots, backups and other background work may use; 1 without client load.",
+        budget.share());
+    page.counter(
+        "move_rest_seconds",
+        "Time for which slot migrations were throttled in favour of clients.",
+        budget.waitedNanos(BackgroundKind.MOVE) / 1e9);
+    for (BackgroundKind kind : BackgroundKind.values()) {
+      MetricsPage work = page.withLabel("work", kind.label());
+      work.counter(
+          "node_background_wait_seconds",
+          "Time for which steps of background work were held back in favour of clients.",
+          budget.waitedNanos(kind) / 1e9);
+      work.gauge(
+          "node_background_debt_ratio",
+          "How urgent a backlog of background work is. At 1, it gets half of the time under any load.",
+          budget.debt(kind));
+    }
   }
 
   private void addMemoryMetrics(MetricsPage page) {

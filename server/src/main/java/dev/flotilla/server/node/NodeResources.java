@@ -1,6 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.kv.LargeValues;
+import dev.flotilla.kv.engine.ReadPool;
 import dev.flotilla.kv.engine.RocksDbLibrary;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.net.Network;
@@ -10,16 +11,19 @@ import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import java.io.IOException;
 import java.lang.ref.SoftReference;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -38,6 +42,7 @@ import org.slf4j.LoggerFactory;
 public record NodeResources(
     Network network,
     RocksDbResources engines,
+    ReadPool reads,
     ExecutorService flushes,
     ExecutorService reclaims,
     NodeMemory memory,
@@ -48,6 +53,11 @@ public record NodeResources(
 
   /** The capacity that the flush queue reserves for replicas that are opened after startup. */
   private static final int MAX_ADDED_REPLICAS = 1_024;
+
+  /** The number of parallel reads, which is about what a network disk needs for its full rate. */
+  private static final int READ_THREADS = 32;
+
+  private static final int MAX_QUEUED_READS = 8_192;
 
   private static final int LARGE_VALUES_HEAP_DIVISOR = 8;
   private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
@@ -98,15 +108,40 @@ public record NodeResources(
         replicas++;
       }
     }
-    RocksDbResources engines = new RocksDbResources(size.rocksDbOptions());
+    RocksDbResources engines = new RocksDbResources(size.rocksDbOptions(), bootId());
     return new NodeResources(
         new Network(size.eventLoops(nodes.size()), size.networkBufferBytes()),
         engines,
+        new ReadPool(readers(), System::nanoTime),
         flushes(size.flushThreads(), replicas + MAX_ADDED_REPLICAS),
         reclaims(engines, nodes.getFirst().id()),
         memory,
         caches,
         largeValues(size));
+  }
+
+  /** Returns Linux's id of the current boot, or null on other systems. */
+  private static @Nullable String bootId() {
+    try {
+      String id = Files.readString(Path.of("/proc/sys/kernel/random/boot_id")).strip();
+      return id.matches("[0-9a-f-]{36}") ? id : null;
+    } catch (IOException _) {
+      return null;
+    }
+  }
+
+  /** Creates the threads of the read pool, which exist only while they are used. */
+  private static Executor readers() {
+    ThreadPoolExecutor threads =
+        new ThreadPoolExecutor(
+            READ_THREADS,
+            READ_THREADS,
+            1,
+            TimeUnit.MINUTES,
+            new LinkedBlockingQueue<>(MAX_QUEUED_READS),
+            Thread.ofPlatform().daemon().name("state-reader").factory());
+    threads.allowCoreThreadTimeOut(true);
+    return threads;
   }
 
   /**

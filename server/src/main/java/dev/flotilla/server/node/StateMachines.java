@@ -112,6 +112,7 @@ final class StateMachines {
     return new WriteBackEngine(
         new RocksDbEngine(disk.root(), directory, shared.engines(), staggerIndex(group)),
         shared.flushes(),
+        shared.reads(),
         CacheBudget.writeBackBytes(group.kind(), shared.caches().allocate(node, group)),
         scannedPrefix);
   }

@@ -1,7 +1,9 @@
 package dev.flotilla.simulation.check;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.proto.kv.v1.Unfinished;
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.NoSpaceException;
@@ -12,7 +14,9 @@ import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A decorator that checks the simulator's invariants on the calls to a replica's state machine.
@@ -163,6 +167,41 @@ record CheckedStateMachine(
   @Override
   public AppliedPosition checkpoint(String directory) {
     return machine.checkpoint(directory);
+  }
+
+  @Override
+  public PendingCheckpoint startCheckpoint(String directory) {
+    return machine.startCheckpoint(directory);
+  }
+
+  @Override
+  public @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {
+    return machine.backgroundKind(request, isCommand);
+  }
+
+  @Override
+  public boolean readsAreSlow() {
+    return machine.readsAreSlow();
+  }
+
+  @Override
+  public void prefetch(List<CommittedEntry> entries) {
+    machine.prefetch(entries);
+  }
+
+  @Override
+  public CompletableFuture<?> prefetchQuery(byte[] query, boolean isRollCall) {
+    return machine.prefetchQuery(query, isRollCall);
+  }
+
+  @Override
+  public boolean hasDeferredWrite() {
+    return machine.hasDeferredWrite();
+  }
+
+  @Override
+  public void finishDeferredWrite() {
+    machine.finishDeferredWrite();
   }
 
   @Override

@@ -105,17 +105,12 @@ public final class SimulatedControlPlane {
         128 << 10 << random.nextInt(3),
         random.nextInt(3) * 512,
         500 + random.nextInt(501),
-        // Under client load: the size of the first move, and the percentage of time that moves get
-        // at least.
+        // The size of the first move under client load.
         16L << 10 << random.nextInt(8),
-        6 << random.nextInt(5),
         MoveSettings.DEFAULT.freezeLimit());
   }
 
-  /**
-   * Makes moves large (8,192 slots) and barely throttled (active 90% of the time), so that they
-   * finish while the clients are still active.
-   */
+  /** Makes moves large, so that they finish while the clients are still active. */
   public void speedUpMoves() {
     MoveSettings defaults = MoveSettings.DEFAULT;
     moveSettings =
@@ -127,7 +122,6 @@ public final class SimulatedControlPlane {
             defaults.freezeBacklogBytes(),
             defaults.deleteBatchRecords(),
             defaults.maxBytes(),
-            90,
             defaults.freezeLimit());
   }
 

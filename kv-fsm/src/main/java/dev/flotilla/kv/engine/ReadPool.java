@@ -1,0 +1,105 @@
+package dev.flotilla.kv.engine;
+
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads records on other threads, only to bring them into the storage engine's cache. A state
+ * machine reads one record at a time, so on a slow disk it would otherwise wait for each in turn.
+ * The values are discarded, so no result depends on the pool. Thread-safe.
+ *
+ * <p>Handing a read to another thread costs more than a read from the page cache. The pool
+ * therefore times the reads, and is {@linkplain #isNeeded needed} only while many are slow.
+ */
+public final class ReadPool {
+  /** A pool that is never needed. */
+  public static final ReadPool NONE = new ReadPool(Runnable::run, () -> 0);
+
+  /** A longer read has waited for the disk. */
+  static final long SLOW_NANOS = 150_000;
+
+  /** A larger value takes long to read on any disk. */
+  private static final int MAX_TIMED_BYTES = 16 << 10;
+
+  /** The weight of one read in the moving average. */
+  private static final double WEIGHT = 1.0 / 64;
+
+  /** On busy cores, a few reads in a hundred are slow because their thread was preempted. */
+  private static final double MIN_SLOW_FRACTION = 0.1;
+
+  private final Executor threads;
+  private final LongSupplier nanoTime;
+
+  /** Concurrent updates may be lost, which an estimate can afford. */
+  private volatile double slowFraction;
+
+  /**
+   * Creates a pool.
+   *
+   * @param threads rejects reads when too many are queued, which are then skipped
+   */
+  public ReadPool(Executor threads, LongSupplier nanoTime) {
+    this.threads = threads;
+    this.nanoTime = nanoTime;
+  }
+
+  public boolean isNeeded() {
+    return slowFraction > MIN_SLOW_FRACTION;
+  }
+
+  /** Reads a record on the calling thread. */
+  byte @Nullable [] read(KvEngine engine, byte[] key) {
+    if (isNeeded()) {
+      return engine.get(key); // a prefetched record is fast, whatever the disk
+    }
+    long startedNanos = nanoTime.getAsLong();
+    byte[] value = engine.get(key);
+    record(startedNanos, value == null ? 0 : value.length);
+    return value;
+  }
+
+  /** Starts reading the records in parallel. The future never fails. */
+  CompletableFuture<?> warm(KvEngine engine, List<byte[]> keys) {
+    CompletableFuture<Boolean> done = new CompletableFuture<>();
+    AtomicInteger left = new AtomicInteger(keys.size() + 1);
+    Runnable countDown =
+        () -> {
+          if (left.decrementAndGet() == 0) {
+            done.complete(true);
+          }
+        };
+    for (byte[] key : keys) {
+      try {
+        threads.execute(() -> {
+          try {
+            long startedNanos = nanoTime.getAsLong();
+            record(startedNanos, engine.warm(key));
+          } finally {
+            countDown.run();
+          }
+        });
+      } catch (RejectedExecutionException _) {
+        countDown.run();
+      }
+    }
+    countDown.run();
+    return done;
+  }
+
+  private void record(long startedNanos, int bytes) {
+    if (bytes <= MAX_TIMED_BYTES) {
+      double sample = nanoTime.getAsLong() - startedNanos > SLOW_NANOS ? 1 : 0;
+      double before = slowFraction;
+      // The cut-off keeps the average from reaching denormal numbers, with which arithmetic is
+      // slow.
+      if (sample > 0 || before > WEIGHT / 2) {
+        slowFraction = before + WEIGHT * (sample - before);
+      }
+    }
+  }
+}

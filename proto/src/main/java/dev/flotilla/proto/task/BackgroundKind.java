@@ -1,0 +1,41 @@
+package dev.flotilla.proto.task;
+
+import java.util.Locale;
+
+/**
+ * A kind of background work: work that a node does unasked or in bulk, in short steps that its
+ * {@link NodeBudget} paces. Whatever blocks or releases a key is never background work, because
+ * clients wait for it.
+ */
+public enum BackgroundKind {
+  /** Removing expired keys, deleted collections and old history, and counting a new quota. */
+  CLEANUP(0, 0),
+  /**
+   * Removing expired hash fields. A step only lists the hashes, and a balancer then writes them, so
+   * the step's cost is estimated.
+   */
+  FIELD_EXPIRY(0, 5_000_000),
+  /** Measuring, copying, verifying and deleting the slots of a move. */
+  MOVE(0, 0),
+  /** Adding up the sizes of keys. */
+  SIZE_SCAN(0, 0),
+  /** Locking and storing the writes of a large command, for which its client waits. */
+  LARGE_COMMAND(0.25, 0),
+  /** Sending the files of snapshots and backups. */
+  FILE_COPY(0, 0);
+
+  /** The share of the time below which this kind never falls. */
+  final double leastShare;
+
+  final long leastStepNanos;
+
+  BackgroundKind(double leastShare, long leastStepNanos) {
+    this.leastShare = leastShare;
+    this.leastStepNanos = leastStepNanos;
+  }
+
+  /** Returns the name in metrics. */
+  public String label() {
+    return name().toLowerCase(Locale.ROOT);
+  }
+}

@@ -1,0 +1,47 @@
+package dev.flotilla.raft.apply;
+
+import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.proto.task.NodeBudget;
+import dev.flotilla.raft.DurationStat;
+import dev.flotilla.raft.request.ClientCall;
+import dev.flotilla.raft.request.PendingProposals.Proposal;
+import java.util.List;
+
+/**
+ * Reports to the node's {@link NodeBudget} how long clients have waited and what background steps
+ * have cost. Requests travel in batches, and the first of a batch stands for all.
+ */
+record ApplyTimes(NodeBudget budget, DurationStat clientDelay) {
+  void onDequeued(ClientCall call, long nowNanos) {
+    if (call.background() == null && !call.isInternal()) {
+      long delayNanos = call.onDequeued(nowNanos, Long.MIN_VALUE);
+      budget.recordClientDelay(delayNanos);
+      clientDelay.record(delayNanos);
+    }
+  }
+
+  /** Reports the entries that one call of the state machine has applied, from this index on. */
+  void onApplied(
+      StateMachineHandle handle,
+      long firstIndex,
+      List<Proposal> proposals,
+      long startedNanos,
+      long endedNanos) {
+    StateMachineHandle.ScheduledStep step = handle.scheduledStep;
+    BackgroundKind background =
+        step != null
+                && step.index() >= firstIndex
+                && step.index() <= handle.machine.applied().index()
+            ? step.kind()
+            : null;
+    for (Proposal proposal : proposals) {
+      onDequeued(proposal.calls().getFirst(), startedNanos);
+      for (ClientCall call : proposal.calls()) {
+        background = call.background() == null ? background : call.background();
+      }
+    }
+    if (background != null) {
+      budget.recordStep(background, endedNanos - startedNanos);
+    }
+  }
+}

@@ -1,0 +1,85 @@
+package dev.flotilla.raft.replica;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
+import dev.flotilla.proto.task.BackgroundKind;
+import dev.flotilla.raft.apply.StateMachineHandle;
+import dev.flotilla.raft.core.Input;
+import dev.flotilla.raft.request.CommandFrame;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Proposes the commands that a replica's state machine has scheduled, by a {@link WakeSchedule}.
+ */
+public final class ScheduledCommands {
+  final WakeSchedule schedule = new WakeSchedule(this::reserve);
+  private final ReplicaContext context;
+  private final Replica replica;
+  private final StateMachineHandle stateMachine;
+  private final ClientRequests requests;
+  private final LeaderClock leaderClock;
+  private long proposalId;
+  private @Nullable BackgroundKind proposedKind;
+
+  ScheduledCommands(
+      ReplicaContext context,
+      Replica replica,
+      StateMachineHandle stateMachine,
+      ClientRequests requests,
+      LeaderClock leaderClock) {
+    this.context = context;
+    this.replica = replica;
+    this.stateMachine = stateMachine;
+    this.requests = requests;
+    this.leaderClock = leaderClock;
+  }
+
+  private @Nullable BackgroundKind kindOf(byte[] command) {
+    return stateMachine.machine.backgroundKind(UnsafeByteOperations.unsafeWrap(command), true);
+  }
+
+  private long reserve(byte[] command, double debt) {
+    BackgroundKind kind = kindOf(command);
+    // Scheduled commands mostly delete, so they are urgent while the disk is filling up.
+    return kind == null
+        ? 0
+        : requests.reserveStep(kind, context.disk.isLow(context.nowNanos) ? 1 : debt);
+  }
+
+  public void proposeIfDue() {
+    if (!replica.mayProposeScheduled()) {
+      return;
+    }
+    Optional<byte[]> command = schedule.dueCommand(context.nowNanos, leaderClock.millis());
+    if (command.isEmpty()) {
+      return;
+    }
+    ByteString bytes = UnsafeByteOperations.unsafeWrap(command.get());
+    if (requests.lacksSpaceFor(bytes)) {
+      schedule.onRefused(context.nowNanos);
+      return;
+    }
+    proposalId = requests.nextId();
+    proposedKind = kindOf(command.get());
+    replica.step(
+        new Input.Propose(
+            proposalId, leaderClock.millis(), CommandFrame.encodeInternal(command.get())));
+  }
+
+  boolean hasProposed(long id) {
+    return id == proposalId;
+  }
+
+  void onAccepted(long index) {
+    schedule.onProposed(index);
+    stateMachine.scheduledStep =
+        proposedKind == null ? null : new StateMachineHandle.ScheduledStep(index, proposedKind);
+  }
+
+  long nextDeadlineNanos() {
+    return replica.mayProposeScheduled()
+        ? schedule.nextDeadlineNanos(context.nowNanos, leaderClock.millis())
+        : Long.MAX_VALUE;
+  }
+}
