@@ -12,6 +12,7 @@ import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.slot.Slots;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 
 /**
  * Serves the queries with which a balancer keeps its read cache current. A response contains the
@@ -36,8 +37,10 @@ final class InvalidationLogQueries {
 
   private final KvState state;
   private final RecordStore records;
+  private final BooleanSupplier readsAreSlow;
 
-  InvalidationLogQueries(KvState state, RecordStore records) {
+  InvalidationLogQueries(KvState state, RecordStore records, BooleanSupplier readsAreSlow) {
+    this.readsAreSlow = readsAreSlow;
     this.state = state;
     this.records = records;
   }
@@ -105,6 +108,7 @@ final class InvalidationLogQueries {
     // (reservations, or "claims") that its writes must respect, and whether to report cache hits
     // ("uses") for LRU eviction.
     return page.setHasClaims(!state.reservations().isEmpty())
+        .setSlowReads(readsAreSlow.getAsBoolean())
         .setWantsUses(state.quotas().tracksReads())
         .build()
         .toByteArray();

@@ -51,7 +51,7 @@ final class KeyListing {
   /**
    * A page ends after skipping this many keys that do not contain the requested infix (substring).
    */
-  private static final int MAX_SKIPPED_KEYS = 4_096;
+  private static final int MAX_SKIPPED_KEYS = 1_024;
 
   /**
    * The length to which an infix is truncated. This many bytes are selective enough, and bound the

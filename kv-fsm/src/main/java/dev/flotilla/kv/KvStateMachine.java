@@ -146,7 +146,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             quotas,
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
-    rollCalls = new InvalidationLogQueries(state(), records);
+    rollCalls = new InvalidationLogQueries(state(), records, engine::readsAreSlow);
     queries =
         new QueryExecutor(engine, state(), records, new TxnQueries(keyValues, records), quotas);
     stats = state().stats();

@@ -13,24 +13,36 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.raft.env.SimulatedDisk;
+import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.range.KeyInterval;
 import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Records that the cache lacks are read together, and every result stays the same. */
+/** Records that the cache lacks are prefetched, and every result stays the same. */
 final class ColdReadsTest {
   private static final int KEYS = 1_000;
   private static final KvOptions OPTIONS = new KvOptions(1, List.of(KvReplica.ALL_SLOTS));
 
+  private final Set<ByteBuffer> prefetched = new HashSet<>();
   private final KvReplica cold =
       new KvReplica(
-          new WriteBackEngine(counted(), Runnable::run, 16 << 10, KvStateMachine.SCANNED_PREFIX),
+          new WriteBackEngine(
+              counted(),
+              Runnable::run,
+              SlowDisk.readPool(),
+              16 << 10,
+              KvStateMachine.SCANNED_PREFIX),
           OPTIONS);
   private final KvReplica plain = new KvReplica(engine(), OPTIONS);
   private int readAlone;
@@ -45,9 +57,10 @@ final class ColdReadsTest {
     InvocationHandler counter =
         (_, method, arguments) -> {
           if (method.getName().equals("get")) {
-            readAlone++;
-          } else if (method.getName().equals("tryMultiGet")) {
-            readTogether += ((List<?>) arguments[0]).size();
+            readAlone += prefetched.contains(ByteBuffer.wrap((byte[]) arguments[0])) ? 0 : 1;
+          } else if (method.getName().equals("warm")) {
+            prefetched.add(ByteBuffer.wrap((byte[]) arguments[0]));
+            readTogether++;
           }
           return method.invoke(engine, arguments);
         };
@@ -67,8 +80,20 @@ final class ColdReadsTest {
       replica.applyEntry(
           IntStream.range(0, KEYS).mapToObj(i -> put(key(i), "1")).toArray(Command[]::new));
     }
+    resetCounts();
+  }
+
+  private void resetCounts() {
+    prefetched.clear();
     readAlone = 0;
     readTogether = 0;
+  }
+
+  /** Prefetches for an entry, as a node does when it appends one. */
+  private Command[] announced(Command... commands) {
+    List<byte[]> bytes = Stream.of(commands).map(Command::toByteArray).toList();
+    cold.machine.prefetch(List.of(new CommittedEntry(1, 1, 1, bytes)));
+    return commands;
   }
 
   private static Command[] additions() {
@@ -77,7 +102,9 @@ final class ColdReadsTest {
 
   @Test
   void theWritesOfAnEntryReadTheirRecordsTogether() {
-    assertThat(cold.applyEntry(additions())).extracting(CommandResult::getNumber).containsOnly(2L);
+    assertThat(cold.applyEntry(announced(additions())))
+        .extracting(CommandResult::getNumber)
+        .containsOnly(2L);
 
     assertThat(readTogether).isEqualTo(100);
     assertThat(readAlone).isLessThan(5);
@@ -92,13 +119,25 @@ final class ColdReadsTest {
     Command batch = batch(0, puts);
     cold.apply(batch);
     plain.apply(batch);
-    readAlone = 0;
-    readTogether = 0;
+    resetCounts();
+    announced(batch);
 
     assertThat(cold.apply(batch)).isEqualTo(plain.apply(batch));
 
     assertThat(readTogether).isGreaterThan(190);
     assertThat(readAlone).isLessThan(5);
+  }
+
+  @Test
+  void aRollCallPrefetchesTheKeysThatItFetches() {
+    ReadJournal.Builder request = ReadJournal.newBuilder();
+    IntStream.range(0, 50).forEach(i -> request.addKeys(utf8(key(i))));
+
+    assertThat(cold.machine.prefetchQuery(request.build().toByteArray(), true)).isDone();
+    cold.machine.rollCall(request.build().toByteArray());
+
+    assertThat(readTogether).isEqualTo(50);
+    assertThat(readAlone).isZero();
   }
 
   @Test
@@ -144,7 +183,7 @@ final class ColdReadsTest {
               .ints(random.nextInt(1, 60), 0, KEYS / 4)
               .mapToObj(i -> random.nextInt(5) == 0 ? delete(key(i)) : add(key(i), 1))
               .toArray(Command[]::new);
-      assertThat(cold.applyEntry(entry)).isEqualTo(plain.applyEntry(entry));
+      assertThat(cold.applyEntry(announced(entry))).isEqualTo(plain.applyEntry(entry));
     }
 
     assertThat(cold.machine.stateHash()).isEqualTo(plain.machine.stateHash());

@@ -50,10 +50,8 @@ final class LargeValuesTest {
   private KvReplica open(KvEngine engine) {
     InvocationHandler counter =
         (_, method, arguments) -> {
-          if (method.getName().equals("tryMultiGet")) {
-            for (Object key : (List<?>) arguments[0]) {
-              count(engine.get((byte[]) key));
-            }
+          if (method.getName().equals("warm")) {
+            count(engine.get((byte[]) arguments[0]));
           }
           return count(method.invoke(engine, arguments));
         };
@@ -62,7 +60,8 @@ final class LargeValuesTest {
             Proxy.newProxyInstance(
                 KvEngine.class.getClassLoader(), new Class<?>[] {KvEngine.class}, counter);
     return new KvReplica(
-        new WriteBackEngine(counted, Runnable::run, 16 << 10, KvStateMachine.SCANNED_PREFIX),
+        new WriteBackEngine(
+            counted, Runnable::run, SlowDisk.readPool(), 16 << 10, KvStateMachine.SCANNED_PREFIX),
         OPTIONS);
   }
 

@@ -86,7 +86,12 @@ public record Scenario(
      */
     FIELD_EXPIRY,
     /** Redis clients only write to disjoint keys, many at the same instant. */
-    REDIS_BURSTS
+    REDIS_BURSTS,
+    /**
+     * Records cost time, and the disks read slowly, so that nodes prefetch and hold background work
+     * back.
+     */
+    WORK_COSTS
   }
 
   public Scenario {

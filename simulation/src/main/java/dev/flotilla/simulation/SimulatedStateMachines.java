@@ -114,11 +114,11 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
    * are at least {@code scannedPrefix} need fast range scans.
    */
   private KvEngine engine(Host host, String directory, int scannedPrefix) {
-    return new WriteBackEngine(
-        new InMemoryEngine(host.disk(), directory, memtableBytes()),
-        flushExecutor(),
-        cacheBytes(),
-        scannedPrefix);
+    KvEngine store = new InMemoryEngine(host.disk(), directory, memtableBytes());
+    return scenario.features().contains(Scenario.Feature.WORK_COSTS)
+        ? new WorkCosts(host, /* recordNanos= */ 10_000, /* diskReadNanos= */ 500_000)
+            .engine(store, flushExecutor(), cacheBytes(), scannedPrefix)
+        : new WriteBackEngine(store, flushExecutor(), cacheBytes(), scannedPrefix);
   }
 
   /**

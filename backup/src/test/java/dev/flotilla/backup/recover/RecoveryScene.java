@@ -78,8 +78,7 @@ final class RecoveryScene implements GroupCalls, StateStore {
 
   /** Sized so that, under load, g2 receives its slots in two moves. */
   private static final MoveSettings MOVES =
-      new MoveSettings(
-          1_600, 1 << 20, 4, 1 << 20, 1 << 10, 1_000, 1 << 30, 99, Duration.ofSeconds(10));
+      new MoveSettings(1_600, 1 << 20, 4, 1 << 20, 1 << 10, 1_000, 1 << 30, Duration.ofSeconds(10));
 
   /** The newest history of each group. */
   final SortedMap<Integer, ModelGroup> groups = new TreeMap<>();

@@ -8,6 +8,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.net.InetAddress;
 import java.net.Socket;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -22,9 +23,13 @@ public final class RespConnection implements AutoCloseable {
   private final InputStream in;
 
   public RespConnection(int port) throws IOException {
+    this(port, Duration.ofMillis(TIMEOUT_MILLIS));
+  }
+
+  public RespConnection(int port, Duration replyTimeout) throws IOException {
     socket = new Socket(InetAddress.getLoopbackAddress(), port);
     socket.setTcpNoDelay(true);
-    socket.setSoTimeout(TIMEOUT_MILLIS);
+    socket.setSoTimeout(Math.toIntExact(replyTimeout.toMillis()));
     in = new BufferedInputStream(socket.getInputStream());
   }
 

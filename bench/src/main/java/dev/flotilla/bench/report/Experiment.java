@@ -51,6 +51,7 @@ public enum Experiment {
   /** Measures the CPU cost of clients that wait in BLPOP or XREADGROUP. */
   REDIS_BLOCKED("an idle cluster"),
   REDIS_FAILOVER("writes during a failover"),
+  BYSTANDER("a small application during maintenance"),
   BEYOND_LOADING("keys that are loaded or restored"),
   /** Measures requests during a backup, a node replacement and the addition of a group. */
   BEYOND_MAINTENANCE("requests at a fixed rate");

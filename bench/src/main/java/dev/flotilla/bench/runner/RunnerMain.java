@@ -1,6 +1,7 @@
 package dev.flotilla.bench.runner;
 
 import dev.flotilla.bench.beyond.BeyondBenchmark;
+import dev.flotilla.bench.redis.BystanderBenchmark;
 import dev.flotilla.bench.redis.MigrationBenchmark;
 import dev.flotilla.bench.redis.RedisBenchmark;
 import dev.flotilla.bench.targets.TargetsBenchmark;
@@ -40,6 +41,7 @@ public final class RunnerMain {
         .addSubcommand(new BeyondBenchmark(workspace))
         .addSubcommand(new TransactionsBenchmark(workspace))
         .addSubcommand(new RedisBenchmark(workspace))
+        .addSubcommand(new BystanderBenchmark(workspace))
         .addSubcommand(new MigrationBenchmark(workspace))
         .setCaseInsensitiveEnumValuesAllowed(true)
         .setOverwrittenOptionsAllowed(true)

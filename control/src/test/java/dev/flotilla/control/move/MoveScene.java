@@ -9,10 +9,8 @@ import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.driver.PlacementOptions;
-import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
-import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
@@ -89,6 +87,12 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
    */
   int distanceMillis;
 
+  /** How long the leaders hold a background step back. */
+  int backgroundMillis;
+
+  /** Every command that was sent to a group. */
+  final List<MoveCommand> steps = new ArrayList<>();
+
   boolean metaDown;
   int calls;
 
@@ -120,15 +124,9 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
     cluster.apply(new StateChange(cluster.state).put(spec(group).setWeight(weight).build()));
   }
 
-  void setBackgroundPercent(int percent) {
-    PlacementSettings given = PlacementSettings.DEFAULT.with("background-percent", "" + percent);
-    cluster.apply(
-        new StateChange(cluster.state)
-            .put(StateKeys.PLACEMENT, given.storeIn(cluster.state.placement())));
-  }
-
-  /** Loads each group with enough reads that moves are throttled to their minimum share of time. */
+  /** Loads each group with so many reads that its leader holds background steps back. */
   void saturate() {
+    backgroundMillis = 5;
     every(
         10, () -> groups.keySet().forEach(id -> IntStream.range(0, 12).forEach(_ -> get(id, "k"))));
   }
@@ -251,23 +249,40 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
 
   @Override
   public CompletableFuture<ByteString> command(int id, ByteString command, long timeoutNanos) {
-    return call(
-        () -> group(id).down,
-        () -> {
-          ByteString result = ByteString.copyFrom(group(id).apply(command.toByteArray(), false));
-          afterStep.accept(parse(MoveCommand.parser(), command.toByteArray()));
-          return result;
-        });
+    steps.add(parse(MoveCommand.parser(), command.toByteArray()));
+    return whenAdmitted(id, command, true)
+        .thenCompose(_ ->
+            call(
+                () -> group(id).down,
+                () -> {
+                  ByteString result =
+                      ByteString.copyFrom(group(id).apply(command.toByteArray(), false));
+                  afterStep.accept(parse(MoveCommand.parser(), command.toByteArray()));
+                  return result;
+                }));
+  }
+
+  private CompletableFuture<?> whenAdmitted(int id, ByteString request, boolean isCommand) {
+    CompletableFuture<Boolean> admitted = new CompletableFuture<>();
+    if (backgroundMillis > 0 && group(id).leader.backgroundKind(request, isCommand) != null) {
+      later(1_000 * backgroundMillis, () -> admitted.complete(true));
+    } else {
+      admitted.complete(true);
+    }
+    return admitted;
   }
 
   @Override
   public CompletableFuture<ByteString> query(int id, ByteString query, long timeoutNanos) {
     LoggedGroup group = group(id);
-    return call(
-        () -> group.down,
-        () ->
-            ByteString.copyFrom(
-                tamper.apply(group.leader.queryOwn(query.toByteArray(), group.nowMillis()))));
+    return whenAdmitted(id, query, false)
+        .thenCompose(_ ->
+            call(
+                () -> group.down,
+                () ->
+                    ByteString.copyFrom(
+                        tamper.apply(
+                            group.leader.queryOwn(query.toByteArray(), group.nowMillis())))));
   }
 
   @Override

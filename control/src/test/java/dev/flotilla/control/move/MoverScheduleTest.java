@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MoverScheduleTest {
   /** Few moves of many pages. */
   private static final MoveSettings SMALL_PAGES =
-      new MoveSettings(256, 1 << 20, 4, 2_048, 200, 200, 1 << 20, 50, Duration.ofMillis(300));
+      new MoveSettings(256, 1 << 20, 4, 2_048, 200, 200, 1 << 20, Duration.ofMillis(300));
 
   static LongStream seeds() {
     return LongStream.rangeClosed(1, Long.getLong("flotilla.move.seeds", 4));
@@ -74,7 +74,7 @@ class MoverScheduleTest {
       MoveScene scene = new MoveScene(call);
       scene.settings =
           new MoveSettings(
-              16_384, 1 << 20, 1, 1 << 20, 1 << 20, 1_000, 1 << 20, 50, Duration.ofMillis(300));
+              16_384, 1 << 20, 1, 1 << 20, 1 << 20, 1_000, 1 << 20, Duration.ofMillis(300));
       scene.setWeight(3, 1);
       List<CheckingClient> clients = List.of(new CheckingClient(scene, 1));
       scene.afterStep = _ -> clients.getFirst().checkReads();

@@ -9,6 +9,7 @@ import dev.flotilla.control.state.StateChange;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
 import dev.flotilla.proto.control.v1.Resharding;
+import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.MoveResult;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.slot.Slots;
@@ -44,7 +45,7 @@ class SlotMoverTest {
 
   private static MoveSettings settings(long maxBytes, int pageBytes) {
     return new MoveSettings(
-        4_096, maxBytes, 4, pageBytes, 100, 1_000, 1 << 30, 1, Duration.ofMillis(300));
+        4_096, maxBytes, 4, pageBytes, 100, 1_000, 1 << 30, Duration.ofMillis(300));
   }
 
   @Test
@@ -112,8 +113,7 @@ class SlotMoverTest {
 
     MoveScene narrow = new MoveScene(1);
     narrow.settings =
-        new MoveSettings(
-            4_096, 1 << 20, 1, 1 << 20, 100, 1_000, 1 << 20, 1, Duration.ofMillis(300));
+        new MoveSettings(4_096, 1 << 20, 1, 1 << 20, 100, 1_000, 1 << 20, Duration.ofMillis(300));
     narrow.setWeight(3, 1);
     narrow.drain(2);
     narrow.drive();
@@ -141,23 +141,49 @@ class SlotMoverTest {
   }
 
   @Test
-  void movesRestOnlyWhileClientsAreServedAndAsTheOperatorSays() {
-    long idle = millisToMove(false, 10);
+  void movesAreSlowOnlyWhileLeadersHoldTheirStepsBack() {
+    long idle = millisToMove(false, 0);
     assertThat(idle).isLessThan(2_000);
-    assertThat(millisToMove(true, 10)).isGreaterThan(3 * idle);
-    assertThat(millisToMove(true, 100)).isLessThan(idle * 3 / 2);
+    assertThat(millisToMove(true, 20)).isGreaterThan(3 * idle);
+    assertThat(millisToMove(true, 0)).isLessThan(idle * 3 / 2);
   }
 
-  private static long millisToMove(boolean loaded, int percent) {
+  @Test
+  void aMoveIsBackgroundWorkAlsoAfterATimedOutHandoverButNeverWhileItsSlotsAreFrozen() {
+    scene.setWeight(3, 1);
+    fill(scene.movingTag(), 100, 100);
+    // The first handover times out, because the request after its freeze is lost.
+    AtomicInteger freezes = new AtomicInteger();
+    scene.afterStep = step -> freezes.addAndGet(step.hasFreeze() ? 1 : 0);
+    scene.faults =
+        () -> freezes.compareAndSet(1, 2) ? MoveScene.Fault.LOST_REQUEST : MoveScene.Fault.NONE;
+    scene.settings =
+        new MoveSettings(4_096, 1 << 30, 1, 2_048, 100, 1_000, 1 << 30, Duration.ofMillis(300));
+    scene.drive();
+    scene.settle();
+
+    assertThat(scene.failed).extracting(Move::getProblem).anyMatch(why -> why.contains("handover"));
+    assertThat(scene.steps)
+        .filteredOn(step -> step.getImportPage().getPage().getNumber() == 2)
+        .filteredOn(step -> step.getImportPage().getPage().getCount() > 0)
+        .isNotEmpty()
+        .allMatch(MoveCommand::getBackground);
+    assertThat(scene.steps)
+        .filteredOn(MoveCommand::getBackground)
+        .allMatch(step ->
+            step.hasTrim() || (step.hasImportPage() && !step.getImportPage().getPage().hasSeal()));
+  }
+
+  private static long millisToMove(boolean loaded, int backgroundMillis) {
     MoveScene scene = new MoveScene(1);
     scene.settings = settings(1 << 30, 2_048);
-    scene.setBackgroundPercent(percent);
     scene.setWeight(3, 1);
     String tag = scene.movingTag();
     IntStream.range(0, 3_000).forEach(i -> scene.put(tag + i, "v"));
     if (loaded) {
       scene.saturate();
     }
+    scene.backgroundMillis = backgroundMillis;
     scene.drive();
     scene.settle();
     return scene.cluster.millis();
@@ -166,7 +192,7 @@ class SlotMoverTest {
   @Test
   void underLoadATimeIsAnnouncedWithinTenSecondsAndIsRightWithinAFactorOfTwo() {
     scene.settings =
-        new MoveSettings(1_024, 32 << 20, 4, 512, 100, 1_000, 4 << 10, 1, Duration.ofMillis(300));
+        new MoveSettings(1_024, 32 << 20, 4, 512, 100, 1_000, 4 << 10, Duration.ofMillis(300));
     fill("k", 5_000, 100);
     scene.saturate();
     int slots = scene.cluster.state.slots().slotCount(2);

@@ -7,6 +7,7 @@ import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
+import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.health.v1.ProcessUsage;
 import dev.flotilla.proto.level.Levels;
 import java.util.List;
@@ -57,7 +58,7 @@ final class MaintenanceJson {
         .cluster()
         .node(node.id())
         .filter(ClusterView.Node::answers)
-        .ifPresent(polled -> addUsage(json, polled.status().getHealth().getProcess()));
+        .ifPresent(polled -> addUsage(json, polled.status()));
     HealthSummary health = node.health();
     if (health != null) {
       // Show the first finding (diagnosed problem) that concerns this node.
@@ -80,8 +81,14 @@ final class MaintenanceJson {
     return json;
   }
 
-  /** Adds the CPU and memory use that a node has reported. Older releases report neither. */
-  private static void addUsage(ObjectNode json, ProcessUsage usage) {
+  /** Adds what a node has reported about its resources. Older releases report less. */
+  private static void addUsage(ObjectNode json, NodeStatus status) {
+    if (status.hasBackground()) {
+      json.put("clientDelayMicros", status.getBackground().getClientDelayP99Micros())
+          .put("backgroundShare", status.getBackground().getShare())
+          .put("backgroundDebt", status.getBackground().getDebt());
+    }
+    ProcessUsage usage = status.getHealth().getProcess();
     if (usage.hasCpuCores()) {
       json.put("cpuCores", usage.getCpuCores());
     }

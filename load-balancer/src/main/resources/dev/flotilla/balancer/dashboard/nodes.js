@@ -1,7 +1,7 @@
 // The table of nodes with their health, and its summary on the overview.
 
 import { byId, h, icon, reconcile, setAttr, setIcon, setText, show } from './dom.js';
-import { integer, list, NONE, percent, size } from './format.js';
+import { integer, list, micros, NONE, percent, size } from './format.js';
 import { bySite, siteName } from './sites.js';
 
 /** Worst first. Any other state counts as a warning. */
@@ -18,6 +18,8 @@ const COLUMNS = [
   ['Score', 'number'],
   ['Replicas', 'part'],
   ['Leads', 'number'],
+  ['Delay', 'number'],
+  ['Background', 'number'],
   ['CPU', 'number'],
   ['Memory', 'number'],
   ['Disk free', 'number'],
@@ -53,16 +55,21 @@ export function nodesSummary(nodes) {
   return [...counts].map(([word, number]) => `${number} ${word}`).join(', ');
 }
 
+/** The share of the time for background work, with its debt if it has any. Pure. */
+export function backgroundWords({ backgroundShare, backgroundDebt }) {
+  return backgroundDebt >= 0.01 ? `${percent(backgroundShare)}, debt ${percent(backgroundDebt)}` : percent(backgroundShare);
+}
+
 function row({ name }) {
   const mark = icon('ok');
   const words = h('span');
   const address = h('span', { class: 'node-address' });
-  const [, zone, state, score, replicas, leads, cpu, memory, disk, reason] = COLUMNS.map(([label, kind]) =>
+  const [, zone, state, score, replicas, leads, delay, background, cpu, memory, disk, reason] = COLUMNS.map(([label, kind]) =>
     h('td', { role: 'cell', class: kind, 'data-label': label }),
   );
   state.append(h('span', { class: 'role' }, mark, words));
   const head = h('th', { scope: 'row', role: 'rowheader', class: 'node' }, h('span', { class: 'node-name', text: name }), address);
-  const root = h('tr', { role: 'row', 'data-testid': 'node-row', 'data-node': name }, head, zone, state, score, replicas, leads, cpu, memory, disk, reason);
+  const root = h('tr', { role: 'row', 'data-testid': 'node-row', 'data-node': name }, head, zone, state, score, replicas, leads, delay, background, cpu, memory, disk, reason);
 
   function update(now) {
     setAttr(root, 'data-level', nodeLevel(now));
@@ -77,6 +84,10 @@ function row({ name }) {
     setText(replicas, now.groups.length === 0 ? 'none' : list(now.groups, 5));
     setAttr(replicas, 'title', list(now.groups, 40));
     setText(leads, now.answers ? integer(now.leaders) : NONE);
+    setText(delay, micros(now.clientDelayMicros));
+    setAttr(delay, 'title', "The p99 of the time for which clients' requests wait in the node");
+    setText(background, backgroundWords(now));
+    setAttr(background, 'title', 'The share of the time that background work may use');
     setText(cpu, percent(now.cpuCores));
     setText(memory, size(now.residentBytes));
     setText(disk, now.answers ? size(now.diskFreeBytes) : NONE);

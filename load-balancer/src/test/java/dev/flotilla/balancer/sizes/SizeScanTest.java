@@ -29,11 +29,7 @@ final class SizeScanTest {
 
   @AutoClose private final MovingCluster cluster = new MovingCluster(1);
   private final SizeScanScheduler turns =
-      new SizeScanScheduler(
-          cluster.router,
-          cluster.environment.ticker()::nanoTime,
-          cluster.environment.timer(),
-          () -> 10);
+      new SizeScanScheduler(cluster.router, cluster.environment.timer());
   private int rounds;
 
   @BeforeEach
@@ -112,22 +108,15 @@ final class SizeScanTest {
   }
 
   @Test
-  void itRestsOnlyWhileClientsAreBusy() {
+  void scansRunTheirRoundsOneAtATime() {
     int quiet =
         await(
             CompletableFuture.allOf(start(walk()), start(walk()), start(walk()), start(walk())),
             () -> {});
     int quietRounds = rounds;
-    KvRequest get = KvRequest.Read.ofValue(new byte[1], 0, KvRequest.Consistency.LINEARIZABLE);
 
-    int busy =
-        await(
-            CompletableFuture.allOf(start(walk()), start(walk()), start(walk()), start(walk())),
-            () -> cluster.router.executeAll(List.of(get, get), CallOptions.DEFAULT));
-
-    // A round takes two milliseconds, and the scans run their rounds one at a time.
+    // A round takes two milliseconds.
     assertThat(quiet).isBetween(2 * (quietRounds - 4), 2 * quietRounds);
-    assertThat(busy).isGreaterThan(5 * quiet);
   }
 
   @Test

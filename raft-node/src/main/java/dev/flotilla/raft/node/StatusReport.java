@@ -1,11 +1,13 @@
 package dev.flotilla.raft.node;
 
+import dev.flotilla.proto.admin.v1.BackgroundStatus;
 import dev.flotilla.proto.admin.v1.MemberStatus;
 import dev.flotilla.proto.admin.v1.MembershipStatus;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.PeerProgress;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.admin.v1.Role;
+import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.core.CoreStatus;
@@ -18,6 +20,7 @@ import dev.flotilla.raft.replica.ReplicaContext;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * Builds the admin API's status message for a node and its replicas. An incarnation is the random
@@ -30,6 +33,7 @@ final class StatusReport {
   private final NodeOptions options;
   private final WriteAheadLog wal;
   private final RecentPercentile fsyncs;
+  private final RecentPercentile clientDelays;
   private final long incarnation;
   private final String version;
 
@@ -38,6 +42,8 @@ final class StatusReport {
     this.options = context.options;
     this.wal = wal;
     this.fsyncs = new RecentPercentile(context.metrics.fsync, context.metrics.startedNanos());
+    this.clientDelays =
+        new RecentPercentile(context.metrics.clientDelay, context.metrics.startedNanos());
     this.incarnation = incarnation;
     String implementation = StatusReport.class.getPackage().getImplementationVersion();
     this.version = implementation == null ? "development" : implementation;
@@ -58,6 +64,7 @@ final class StatusReport {
             .setDiskUsableBytes(context.disk.usableBytes(context.nowNanos))
             .setDiskTotalBytes(context.disk.totalBytes())
             .setDiskFull(context.disk.isFull(context.nowNanos))
+            .setBackground(background())
             .setFsyncP99Micros(fsyncs.p99Nanos(context.nowNanos) / 1_000);
     // The component that retains log entries for backups also knows the backups' progress.
     context.backupRetention.status(replicas, context.clock).ifPresent(status::setBackup);
@@ -192,5 +199,14 @@ final class StatusReport {
       case PRE_CANDIDATE, CANDIDATE -> Role.ROLE_CANDIDATE;
       case LEARNER -> Role.ROLE_LEARNER;
     };
+  }
+
+  private BackgroundStatus.Builder background() {
+    double debt =
+        Stream.of(BackgroundKind.values()).mapToDouble(context.budget::debt).max().orElse(0);
+    return BackgroundStatus.newBuilder()
+        .setClientDelayP99Micros(clientDelays.p99Nanos(context.nowNanos) / 1_000)
+        .setShare((float) context.budget.share())
+        .setDebt((float) debt);
   }
 }

@@ -35,7 +35,7 @@ public final class ReplicaContext {
   public final ApplyExecutor applier;
   public final SnapshotWorker snapshots;
   public final DiskSpaceMonitor disk;
-  final NodeBudget budget;
+  public final NodeBudget budget;
 
   /** The log of the node's recent events, such as elections. */
   public final NodeEvents events;

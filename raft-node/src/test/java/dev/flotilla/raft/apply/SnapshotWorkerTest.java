@@ -35,7 +35,7 @@ final class SnapshotWorkerTest {
   void aSnapshotIsStoredAlthoughTheOneBeforeCannotBeDeleted() throws IOException {
     SnapshotStore store = new SnapshotStore(disk, "snapshots", 1);
     SnapshotWorker worker = worker(store);
-    worker.publish(1, store.newStagingDirectory(), base(10), 0);
+    worker.publish(1, store.newStagingDirectory(), () -> {}, base(10), 0);
     worker.pass();
     disk.setFaults((operation, path) -> {
       if (operation == Operation.RENAME && path.endsWith("/10-1")) {
@@ -43,7 +43,7 @@ final class SnapshotWorkerTest {
       }
     });
 
-    worker.publish(1, store.newStagingDirectory(), base(20), 0);
+    worker.publish(1, store.newStagingDirectory(), () -> {}, base(20), 0);
     worker.pass();
 
     assertThat(events)
@@ -57,7 +57,7 @@ final class SnapshotWorkerTest {
   void aLargeCheckpointIsChecksummedInSeveralPasses() throws IOException {
     SnapshotStore store = new SnapshotStore(disk, "snapshots", 1);
     SnapshotWorker worker = worker(store);
-    worker.publish(1, largeCheckpoint(store), base(10), 0);
+    worker.publish(1, largeCheckpoint(store), () -> {}, base(10), 0);
 
     assertThat(worker.pass()).isZero();
     assertThat(events).isEmpty();
@@ -72,7 +72,7 @@ final class SnapshotWorkerTest {
   void aReplicaCanBeDeletedWhileItsCheckpointIsChecksummed() throws IOException {
     SnapshotStore store = new SnapshotStore(disk, "snapshots", 1);
     SnapshotWorker worker = worker(store);
-    worker.publish(1, largeCheckpoint(store), base(10), 0);
+    worker.publish(1, largeCheckpoint(store), () -> {}, base(10), 0);
     worker.pass();
 
     worker.unregister(1);
@@ -95,7 +95,7 @@ final class SnapshotWorkerTest {
         new NodeEnvironment(
             clock, disk, new MemoryNetwork(clock, new Random(1)).port(1), new SeededStreams(1));
     SnapshotWorker worker =
-        new SnapshotWorker(1, env, OPTIONS, new NodeBudget(() -> 0, () -> 0), recorder());
+        new SnapshotWorker(1, env, OPTIONS, new NodeBudget(() -> 0), recorder());
     worker.exchange().register(1, store);
     return worker;
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Reply;
+import dev.flotilla.proto.task.NodeBudget;
 import dev.flotilla.raft.GroupMetrics;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.core.Entry;
@@ -41,7 +42,13 @@ final class WaitingReadsTest {
     GroupMetrics metrics = new GroupMetrics(() -> 0);
     slots.put(1, new StateMachineHandle(1, "g1", machine, metrics));
     EventQueue queue = new EventQueue(1 << 20);
-    applier = new Applier(clock, queue, new NodeMetrics(clock.nanoTime()), slots);
+    applier =
+        new Applier(
+            clock,
+            queue,
+            new NodeMetrics(clock.nanoTime()),
+            new NodeBudget(clock::nanoTime),
+            slots);
   }
 
   /** Entry {@code index} sets k to its own index. */

@@ -4,42 +4,56 @@ import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.raft.fsm.Wake;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.CsvSource;
 
-/** The leader throttles the state machine's background commands to leave time for clients. */
+/** The leader holds the state machine's background commands back for as long as its budget says. */
 class WakeScheduleTest {
-  private final WakeSchedule schedule = new WakeSchedule();
+  private final List<Double> debts = new ArrayList<>();
+  private long waitNanos;
+  private final WakeSchedule schedule =
+      new WakeSchedule((_, debt) -> {
+        debts.add(debt);
+        return waitNanos;
+      });
   private long nowNanos = MILLISECONDS.toNanos(1_000);
 
-  /** Applies the command at this index, after which a different command is due immediately. */
-  private void applyAfter(int millis, int index) {
-    nowNanos += MILLISECONDS.toNanos(millis);
-    schedule.update(Optional.of(new Wake(0, new byte[] {(byte) index})), index, nowNanos);
-  }
-
-  @ParameterizedTest
-  @CsvSource({"7, 7", "400, 50"})
-  void whileClientsAreBusyItPausesAsLongAsTheCommandTookUpToALimit(
-      int tookMillis, int pauseMillis) {
-    schedule.onProposed(1, nowNanos);
-    schedule.onClientRequest();
-    applyAfter(tookMillis, 1);
-
-    long endNanos = nowNanos + MILLISECONDS.toNanos(pauseMillis);
-    assertThat(schedule.nextDeadlineNanos(nowNanos, 0)).isEqualTo(endNanos);
-    assertThat(schedule.dueCommand(endNanos - 1, 0)).isEmpty();
-    assertThat(schedule.dueCommand(endNanos, 0)).isPresent();
+  /** Applies the command at this index, after which a different one is due at the given time. */
+  private void apply(int index, long nextMillis) {
+    schedule.onProposed(index);
+    schedule.update(Optional.of(new Wake(nextMillis, new byte[] {(byte) index})), index, nowNanos);
   }
 
   @Test
-  void itDoesNotPauseIfNoRequestCameDuringTheCommand() {
-    schedule.onClientRequest();
-    schedule.onProposed(1, nowNanos);
-    applyAfter(7, 1);
+  void aCommandReservesItsTimeOnceAndWaitsForIt() {
+    waitNanos = MILLISECONDS.toNanos(7);
+    apply(1, 0);
 
-    assertThat(schedule.dueCommand(nowNanos, 0)).isPresent();
+    assertThat(schedule.dueCommand(nowNanos, 0)).isEmpty();
+    assertThat(schedule.nextDeadlineNanos(nowNanos, 0)).isEqualTo(nowNanos + waitNanos);
+    assertThat(schedule.dueCommand(nowNanos + waitNanos - 1, 0)).isEmpty();
+    assertThat(schedule.dueCommand(nowNanos + waitNanos, 0)).isPresent();
+    assertThat(debts).hasSize(1);
+  }
+
+  @Test
+  void aCommandThatIsNotDueReservesNothing() {
+    apply(1, 500);
+
+    assertThat(schedule.dueCommand(nowNanos, 499)).isEmpty();
+    assertThat(debts).isEmpty();
+  }
+
+  @Test
+  void theDebtGrowsWithTheAgeOfABacklogAndEndsWithIt() {
+    for (int index = 1; index <= 5; index++) {
+      apply(index, index == 5 ? 500 : 0);
+      assertThat(schedule.dueCommand(nowNanos, 500)).isPresent();
+      nowNanos += WakeSchedule.FULL_DEBT_NANOS / 2;
+    }
+
+    assertThat(debts).containsExactly(0.0, 0.5, 1.0, 1.0, 0.0);
   }
 }

@@ -60,9 +60,6 @@ final class SnapshotFleet {
   int duplicatePercent;
   int reorderPercent;
 
-  /** The simulated client request rate of every node. Set it before the nodes start. */
-  int requestsPerMilli;
-
   /** Intercepts each message before delivery. May change the message, or return null to drop it. */
   UnaryOperator<Parcel> tamper = parcel -> parcel;
 
@@ -80,8 +77,7 @@ final class SnapshotFleet {
     final int id;
     SimulatedDisk disk;
     SnapshotExchange exchange;
-    final NodeBudget budget =
-        new NodeBudget(clock::nanoTime, () -> clock.nanoTime() / 1_000_000 * requestsPerMilli);
+    final NodeBudget budget = new NodeBudget(clock::nanoTime);
     final Map<Integer, SnapshotStore> stores = new TreeMap<>();
 
     Node(int id, SimulatedDisk disk, int... groups) throws IOException {

@@ -112,18 +112,19 @@ final class SnapshotTrafficTest {
   @Test
   void clientsSlowATransferButNeverBelowTheRateForWhichTheLogIsKept() throws IOException {
     assertThat(secondsForAMebibyte(0)).isLessThan(1 / 64.0);
-    assertThat(secondsForAMebibyte(50)).isBetween(1 / 16.0, 1 / 8.0);
+    assertThat(secondsForAMebibyte(/* clientDelayNanos= */ 900_000_000))
+        .isBetween(1 / 16.0, 1 / 8.0);
   }
 
-  private static double secondsForAMebibyte(int requestsPerMilli) throws IOException {
+  private static double secondsForAMebibyte(long clientDelayNanos) throws IOException {
     SnapshotFleet busy =
         new SnapshotFleet(1, new SnapshotExchange.Options(32 << 10, 8, 0, 2_000_000_000L));
-    busy.requestsPerMilli = requestsPerMilli;
     Node leader = busy.node(1);
     leader.budget.setFloorPercent(1);
     busy.node(2);
     StoredSnapshot snapshot = busy.publish(leader, 1, 100, 1 << 20);
-    busy.clock.advanceNanos(1_000_000_000L);
+    leader.budget.recordClientDelay(clientDelayNanos);
+    busy.clock.advanceNanos(100_000_000L);
     long began = busy.clock.nanoTime();
     AtomicLong lastMessageNanos = new AtomicLong();
     busy.tamper =

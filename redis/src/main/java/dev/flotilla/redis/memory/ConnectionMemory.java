@@ -245,7 +245,7 @@ public final class ConnectionMemory {
     if (input == 0 || largeTurn.isHeld()) {
       smallTurn.close();
     }
-    // A turn that has just begun has not reserved anything yet.
+    // The holder of a new turn reserves its input in mayReceive, once there is room.
     largeInput.resize(largeTurn.isHeld() && largeInput.bytes() > 0 ? input : 0);
     long replies = Math.min(largeReplies.bytes(), connection.replyBytes());
     largeReplies.resize(replies > SMALL_BYTES ? replies : 0);

@@ -73,8 +73,8 @@ public final class HostClock implements Clock {
     return WALL_ORIGIN_MILLIS + maxWallOffsetMillis + timeline.nowNanos() / PER_MILLION;
   }
 
-  /** Adds a simulated disk delay to the current event. */
-  void addDiskDelay(long nanos) {
+  /** Adds time to the current event, which has waited for the disk or done measurable work. */
+  public void addDelay(long nanos) {
     diskDelayNanos += nanos;
   }
 

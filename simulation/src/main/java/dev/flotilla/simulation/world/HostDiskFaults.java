@@ -88,7 +88,7 @@ public final class HostDiskFaults implements SimulatedDisk.Faults {
         // back, and delivers them here, in the middle of a sync.
         host.delayedRollCalls.release();
         if (syncNanos > 0 && host.clock().diskDelayNanos() < MAX_WAIT_NANOS) {
-          host.clock().addDiskDelay(syncNanos);
+          host.clock().addDelay(syncNanos);
         }
         if (syncsUntilFailure > 0 && --syncsUntilFailure == 0) {
           host.recordStorageFailure();

@@ -78,6 +78,7 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/raft/env/DirectoryLock", "locks a real folder");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbEngine", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDatabase", "keeps real files");
+    OUTSIDE.put("dev/flotilla/kv/engine/RocksDbLog", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbLibrary", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/EngineDirectory", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbReclaimer", "keeps real files");

@@ -3,11 +3,16 @@ package dev.flotilla.simulation.mutants;
 import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.ContendedRuns;
 import dev.flotilla.simulation.LargeRuns;
+import dev.flotilla.simulation.MaintenanceRuns;
+import dev.flotilla.simulation.RunResult;
 import dev.flotilla.simulation.Scenario;
 import dev.flotilla.simulation.Scenarios;
 import dev.flotilla.simulation.ScriptedRuns;
+import dev.flotilla.simulation.Simulation;
 import dev.flotilla.simulation.SiteRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.world.Violation;
+import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
 import java.util.function.UnaryOperator;
 
@@ -349,22 +354,58 @@ enum Focus {
   CACHED_RESTORES(new Script(CachedRuns::restores)),
 
   /** Counters are read and incremented at both the regular and the stale-read Redis port. */
-  CACHED_REDIS(new Script(CachedRuns::redis));
+  CACHED_REDIS(new Script(CachedRuns::redis)),
+
+  EXPIRY_ALONE(new Bounds(MaintenanceRuns::expiryAlone)),
+  EXPIRY_BESIDE_CLIENTS(new Bounds(MaintenanceRuns::expiryBesideBystander)),
+  EXPIRY_WITH_SLOW_VOTER(new Bounds(MaintenanceRuns::expiryWithSlowVoter)),
+  EXPIRY_UNDER_SATURATION(new Bounds(MaintenanceRuns::expiryUnderSaturation)),
+  SLOW_DISK_READS(new Bounds(MaintenanceRuns::readsOnSlowDisk)),
+  SLOW_DISK_WRITES(new Bounds(MaintenanceRuns::writesOnSlowDisk));
+
+  private interface Runs {
+    SeedRun.Outcome run(long seed);
+  }
+
+  /** A run without faults, which throws if it exceeds a bound on simulated time. */
+  private record Bounds(LongConsumer check) implements Runs {
+    @Override
+    public SeedRun.Outcome run(long seed) {
+      try {
+        check.accept(seed);
+        return new SeedRun.Outcome(null, 0);
+      } catch (Violation e) {
+        return new SeedRun.Outcome(e.getMessage(), 0);
+      }
+    }
+  }
 
   /** Gives the scenario of each seed. */
-  private record Script(LongFunction<Scenario> scenarios) {}
+  private record Script(LongFunction<Scenario> scenarios) implements Runs {
+    @Override
+    public SeedRun.Outcome run(long seed) {
+      RunResult result = Simulation.run(scenarios.apply(seed));
+      return new SeedRun.Outcome(
+          result.violation() == null ? null : result.violation().getMessage(), result.traceHash());
+    }
+  }
 
-  private final Script script;
+  @SuppressWarnings("ImmutableEnumChecker") // both kinds of runs have no state
+  private final Runs runs;
 
   Focus(Script script) {
-    this.script = script;
+    this.runs = script;
+  }
+
+  Focus(Bounds bounds) {
+    this.runs = bounds;
   }
 
   Focus(UnaryOperator<Sketch> changes) {
     this(new Script(seed -> changes.apply(new Sketch(seed)).scenario()));
   }
 
-  Scenario scenario(long seed) {
-    return script.scenarios.apply(seed);
+  SeedRun.Outcome run(long seed) {
+    return runs.run(seed);
   }
 }

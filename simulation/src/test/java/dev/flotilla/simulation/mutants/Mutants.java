@@ -30,7 +30,8 @@ final class Mutants {
             CacheMutants.all(),
             SiteMutants.all(),
             IntentMutants.all(),
-            GroupCommitMutants.all())
+            GroupCommitMutants.all(),
+            MaintenanceMutants.all())
         .flatMap(List::stream)
         .toList();
   }

@@ -92,7 +92,7 @@ final class SmallRepository {
     return takeCalls().stream().filter(call -> call.endsWith("IT")).toList();
   }
 
-  /** Runs a script until the suite has begun, sends it SIGTERM, and checks that all of it ends. */
+  /** Runs a script until the suite is running, sends it SIGTERM, and checks that all of it ends. */
   void interrupt(String script, String suite) throws Exception {
     on(suite, "tail -f /dev/null & echo waiting; wait");
     Process process = start("exec " + script);

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 10, unit = TimeUnit.MINUTES)
 @DisabledIfSystemProperty(named = SuiteSecurity.PROPERTY, matches = "true")
 final class NodeMemoryIT {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final Map<String, String> LEAST_MEMORY = Map.of("FLOTILLA_MEMORY", "512MiB");
   private static final String VALUE = "x".repeat(1_000_000);
   private static final int CLIENTS = 50;
@@ -57,15 +57,15 @@ final class NodeMemoryIT {
 
   private static FlotillaClient connect(ProcessCluster cluster) {
     return FlotillaClient.builder(cluster.grpcAddress(1))
-        .connectTimeout(PATIENCE)
-        .timeout(PATIENCE)
+        .connectTimeout(TIMEOUT)
+        .timeout(TIMEOUT)
         .connect();
   }
 
   /** Returns the sum of the first node's series that begin with the given text. */
   private static double metric(ProcessCluster cluster, String series) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () -> cluster.admin().page(cluster.httpAddress(1), "/metrics").orElse(""),
             page -> !page.isEmpty())
@@ -92,7 +92,7 @@ final class NodeMemoryIT {
           ShardedWatch watch = clients.get(i % CLIENTS).watch("large", position);
           received.add(readers.submit(() -> receivesTheValue(watch)));
         }
-        await().atMost(PATIENCE).until(() -> metric(cluster, "raft_proposals_pending") >= WATCHERS);
+        await().atMost(TIMEOUT).until(() -> metric(cluster, "raft_proposals_pending") >= WATCHERS);
 
         clients.getFirst().put("large", VALUE);
 
@@ -107,7 +107,7 @@ final class NodeMemoryIT {
 
   private static boolean receivesTheValue(ShardedWatch watch) {
     try (watch) {
-      return watch.next(PATIENCE).getFirst() instanceof Change.Put put
+      return watch.next(TIMEOUT).getFirst() instanceof Change.Put put
           && put.entry().bytes().length == VALUE.length();
     }
   }
@@ -130,14 +130,12 @@ final class NodeMemoryIT {
             for (int i = 0; i < 3_000; i++) {
               leaving.client.query(1, readState, stale, Long.MAX_VALUE, 600_000, _ -> {});
             }
-            await()
-                .atMost(PATIENCE)
-                .until(() -> metric(cluster, "raft_proposals_pending") >= 3_000);
+            await().atMost(TIMEOUT).until(() -> metric(cluster, "raft_proposals_pending") >= 3_000);
             leaving.stopReading();
             for (int i = 0; i < 100; i++) {
               leaving.client.query(1, readValue, stale, 0, 600_000, _ -> {});
             }
-            await().atMost(PATIENCE).until(() -> metric(cluster, "node_unread_reply_bytes") > 1e6);
+            await().atMost(TIMEOUT).until(() -> metric(cluster, "node_unread_reply_bytes") > 1e6);
             bystander.put("small", departure.name());
 
             leaving.leave(departure);
@@ -184,14 +182,14 @@ final class NodeMemoryIT {
     try (ProcessCluster cluster = describe(3, 12)) {
       cluster.nodes().forEach(node -> node.start(LEAST_MEMORY));
       try (FlotillaClient client = connect(cluster)) {
-        await().atMost(PATIENCE).ignoreExceptions().until(() -> client.scan("").count() == 0);
+        await().atMost(TIMEOUT).ignoreExceptions().until(() -> client.scan("").count() == 0);
         cluster.awaitEqualHashes();
         cluster.node(3).kill();
         writeLargest(client, 50);
       }
       cluster.node(3).start(LEAST_MEMORY);
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> cluster.admin().page(cluster.httpAddress(3), "/readyz").isPresent());
 
       cluster.awaitEqualHashes();

@@ -165,7 +165,7 @@ final class FullCachesIT {
     socket.write(command("GET", "unread").repeat(replies) + command("SET", "last", "1"));
 
     Awaitility.await("the pipeline's last command")
-        .atMost(SizedCluster.PATIENCE)
+        .atMost(SizedCluster.TIMEOUT)
         .until(() -> observer.call("EXISTS last").equals(":1"));
     for (int i = 0; i < replies; i++) {
       Resp.expect(socket, bulk(VALUE));

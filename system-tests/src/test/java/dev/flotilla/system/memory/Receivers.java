@@ -80,7 +80,7 @@ final class Receivers implements AutoCloseable {
   /** Reads until every receiver has got the marker so many times. */
   void expect(char marker, long times) throws IOException {
     Arrays.fill(markers, (byte) marker);
-    long deadline = System.nanoTime() + SizedCluster.PATIENCE.toNanos();
+    long deadline = System.nanoTime() + SizedCluster.TIMEOUT.toNanos();
     int served = 0;
     int disconnected = 0;
     while (served + disconnected < channels.size() && System.nanoTime() - deadline < 0) {

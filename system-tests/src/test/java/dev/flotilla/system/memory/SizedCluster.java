@@ -29,7 +29,7 @@ import org.junit.jupiter.api.TestInfo;
 
 /** One node, and a balancer that has a given amount of memory and serves every protocol. */
 final class SizedCluster extends ProcessCluster {
-  static final Duration PATIENCE = Duration.ofMinutes(2);
+  static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** The default on two cores is one event loop, which would hide the races of a larger server. */
   static final int EVENT_LOOPS = 4;
@@ -117,7 +117,7 @@ final class SizedCluster extends ProcessCluster {
   RespSocket connect(Port port, int caller, Socket socket) throws IOException {
     socket.bind(sourceOf(caller));
     RespSocket connection = new RespSocket(socket, address(port));
-    socket.setSoTimeout((int) PATIENCE.toMillis());
+    socket.setSoTimeout((int) TIMEOUT.toMillis());
     return connection;
   }
 
@@ -129,7 +129,7 @@ final class SizedCluster extends ProcessCluster {
   Map<String, Long> metrics(String prefix) {
     Map<String, Long> series = new TreeMap<>();
     Awaitility.await("the balancer's metrics")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollDelay(Duration.ZERO)
         .failFast("the balancer has ended", () -> !balancer().isAlive())
         .until(() -> admin().page(balancerAddress(), "/metrics"), Optional::isPresent)
@@ -149,7 +149,7 @@ final class SizedCluster extends ProcessCluster {
         try {
           sockets.add(Files.readSymbolicLink(descriptor).toString());
         } catch (NoSuchFileException e) {
-          // It was closed after the listing.
+          // The process has closed this descriptor since the listing.
         }
       }
     }

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Within a data centre only one round runs at a time. Rounds that involve a distant node (one at
  * another site) are pipelined, because a read would otherwise wait for the round in flight and then
- * for its own.
+ * for its own. So are rounds that wait for the leader's disk.
  *
  * <p>"Journal" is the wire name of the leader's invalidation log, its list of recently changed
  * keys. A fill number identifies the response that brought a cached record, and an address is a
@@ -99,6 +99,7 @@ final class GroupRollCaller {
    */
   private final Deque<RollCallRound> rounds = new ArrayDeque<>();
 
+  private boolean leaderReadsSlowly;
   private long bypassUntilNanos;
   private long averageRoundNanos;
 
@@ -165,11 +166,15 @@ final class GroupRollCaller {
   boolean mayStartRound(long nowNanos) {
     RollCallRound last = rounds.peekLast();
     return last == null
-        || (last.wanRttNanos > 0
+        || ((last.wanRttNanos > 0 || (waitsForDisk(last) && rounds.size() < MAX_PIPELINED_ROUNDS))
             && !last.stalled
             && nowNanos - lastRoundStartNanos
                 >= Math.max(RollCalls.CHECK_NANOS, leaderWanRttNanos / MAX_PIPELINED_ROUNDS)
             && last.leader.equals(rollCalls.leaders.apply(id)));
+  }
+
+  private boolean waitsForDisk(RollCallRound round) {
+    return leaderReadsSlowly && !round.leaderHasAnswered && !round.requestedKeys.isEmpty();
   }
 
   // ---- starting a round ----
@@ -206,7 +211,7 @@ final class GroupRollCaller {
     if (round.wanRttNanos > 0) {
       probeUnresponsiveVoters(round);
     }
-    round.blocksOtherGroups = round.wanRttNanos == 0;
+    round.blocksOtherGroups = round.wanRttNanos == 0 && !waitsForDisk(round);
     return round.blocksOtherGroups;
   }
 
@@ -324,6 +329,7 @@ final class GroupRollCaller {
       round.lookups.forEach(rollCalls::fallBack);
       return;
     }
+    leaderReadsSlowly = page.getSlowReads();
     servedKeys.setEnabled(page.getWantsUses(), round.sentNanos);
     isConfirmed &= result != GroupCache.AdvanceResult.RESET;
     if (result != GroupCache.AdvanceResult.OVERTAKEN) {

@@ -4,20 +4,23 @@ import static dev.flotilla.kv.engine.KvEngineContract.bytes;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import dev.flotilla.kv.SlowDisk;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reading ahead from RocksDB changes no result, and hides no damage. */
-final class ReadAheadTest {
+/** Prefetching from RocksDB changes no result, and hides no damage. */
+final class ReadPoolTest {
   private static final List<byte[]> KEYS =
       IntStream.range(100, 300).mapToObj(i -> bytes("a" + i)).toList();
 
@@ -37,7 +40,7 @@ final class ReadAheadTest {
   }
 
   private KvEngine cached() {
-    return new WriteBackEngine(rocksDb(), Runnable::run, 8 << 10, 'k' << 8);
+    return new WriteBackEngine(rocksDb(), Runnable::run, SlowDisk.readPool(), 8 << 10, 'k' << 8);
   }
 
   private static byte[] value(int seed) {
@@ -53,10 +56,11 @@ final class ReadAheadTest {
   }
 
   private static void announceAll(KvEngine engine) {
-    for (int i = 0; i < ReadAhead.MIN_KEYS; i++) {
+    for (int i = 0; i < 20; i++) {
       assertThat(engine.get(bytes("absent" + i))).isNull();
     }
-    engine.prefetch(() -> KEYS);
+    assertThat(engine.readsAreSlow()).isTrue();
+    assertThat(engine.prefetch(() -> KEYS)).isCompleted();
   }
 
   private static void assertAllHave(KvEngine engine, int seed) {
@@ -64,31 +68,48 @@ final class ReadAheadTest {
   }
 
   @Test
-  void aMultiGetStopsAtItsLimit() {
+  void thePoolIsNeededOnlyWhileReadsAreSlow() {
+    long[] time = {0, ReadPool.SLOW_NANOS + 1};
+    ReadPool pool = new ReadPool(Runnable::run, () -> time[0] += time[1]);
+    try (KvEngine engine = rocksDb()) {
+      KEYS.forEach(key -> pool.read(engine, key));
+      assertThat(pool.isNeeded()).isTrue();
+
+      time[1] = ReadPool.SLOW_NANOS;
+      assertThat(pool.warm(engine, KEYS)).isDone();
+      assertThat(pool.isNeeded()).isFalse();
+    }
+  }
+
+  @Test
+  void readsThatOutliveTheirDatabaseDoNothing() {
+    List<Runnable> queued = new ArrayList<>();
+    CompletableFuture<?> warmed;
     try (KvEngine engine = rocksDb()) {
       fill(engine, 1);
-      engine.flush();
-      List<byte[]> found = new ArrayList<>();
+      assertThat(engine.warm(KEYS.getFirst())).isEqualTo(VALUE_BYTES);
+      warmed = SlowDisk.readPool(queued::add).warm(engine, KEYS);
+    }
+    assertThat(warmed).isNotDone();
 
-      engine.tryMultiGet(KEYS, (_, value) -> found.add(value));
+    queued.forEach(Runnable::run);
 
-      int limit = RocksDatabase.MULTI_GET_BYTES / VALUE_BYTES;
-      assertThat(found).hasSizeBetween(limit, 2 * limit).containsOnly(value(1));
+    assertThat(warmed).isCompleted();
+  }
+
+  @Test
+  void nobodyWaitsForReadsThatAFullPoolRejects() {
+    ReadPool full =
+        SlowDisk.readPool(_ -> {
+          throw new RejectedExecutionException();
+        });
+    try (KvEngine engine = rocksDb()) {
+      assertThat(full.warm(engine, KEYS)).isCompleted();
     }
   }
 
   @Test
-  void keysBeyondThatLimitAreStillFound() {
-    try (KvEngine engine = cached()) {
-      fill(engine, 1);
-      announceAll(engine);
-
-      assertAllHave(engine, 1);
-    }
-  }
-
-  @Test
-  void aWriteReplacesWhatWasReadAhead() {
+  void aWriteReplacesWhatWasPrefetched() {
     try (KvEngine engine = cached()) {
       fill(engine, 1);
       announceAll(engine);
@@ -143,10 +164,11 @@ final class ReadAheadTest {
       }
       List<String> asked = new ArrayList<>();
 
-      engine.prefetch(() -> {
-        asked.add("keys");
-        return KEYS;
-      });
+      var _ =
+          engine.prefetch(() -> {
+            asked.add("keys");
+            return KEYS;
+          });
 
       assertThat(asked).isEmpty();
     }

@@ -1,0 +1,100 @@
+package dev.flotilla.kv.engine;
+
+import static dev.flotilla.kv.engine.KvEngineContract.bytes;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.raft.env.SimulatedDisk;
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.CancellationException;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+
+/** The thread that applies entries leaves write-backs and checkpoints to the background. */
+final class DeferredWritesTest {
+  private static final byte[] KEY = bytes("a");
+
+  private final SimulatedDisk disk = new SimulatedDisk();
+  private final KvEngine below = new InMemoryEngine(disk, "state");
+  private final Queue<Runnable> background = new ArrayDeque<>();
+
+  @AutoClose
+  private final KvEngine engine = new WriteBackEngine(below, background::add, 64 << 10, 'k' << 8);
+
+  private void write(String value) {
+    engine.write(new KvBatch().put(KEY, bytes(value)));
+  }
+
+  @Test
+  void freeingSpaceDoesNotWaitForThePreviousWriteBack() {
+    write("first");
+    engine.recordFreedBytes(1 << 20);
+    write("second");
+    engine.recordFreedBytes(1 << 20);
+
+    assertThat(below.get(KEY)).isNull();
+    assertThat(engine.hasDeferredWrite()).isTrue();
+
+    background.remove().run();
+    engine.finishDeferredWrite();
+    background.remove().run();
+
+    assertThat(below.get(KEY)).isEqualTo(bytes("second"));
+    assertThat(engine.hasDeferredWrite()).isFalse();
+  }
+
+  @Test
+  void writesThatReplaceEachOtherAreStillWrittenBack() {
+    for (int i = 1; i < WriteBackEngine.MAX_UNWRITTEN_RECORDS; i++) {
+      write("early");
+    }
+    assertThat(background).isEmpty();
+
+    write("last");
+    background.remove().run();
+
+    assertThat(below.get(KEY)).isEqualTo(bytes("last"));
+  }
+
+  @Test
+  void aCheckpointHasTheContentOfItsStartWhateverIsWrittenMeanwhile() throws IOException {
+    disk.createDirectories("checkpoint");
+    write("before");
+
+    Runnable finish = engine.startCheckpoint("checkpoint");
+    write("after");
+    assertThat(disk.list("checkpoint")).isEmpty();
+    engine.flush();
+    finish.run();
+
+    engine.install("checkpoint");
+    assertThat(engine.get(KEY)).isEqualTo(bytes("before"));
+  }
+
+  @Test
+  void aCheckpointThatFindsNoRoomFailsAlone() throws IOException {
+    disk.createDirectories("checkpoint");
+    write("before");
+    Runnable finish = engine.startCheckpoint("checkpoint");
+    disk.setQuotaBytes(0);
+
+    assertThatThrownBy(finish::run).matches(DiskFullException::isCauseOf);
+
+    disk.setQuotaBytes(Long.MAX_VALUE);
+    write("after");
+    engine.flush();
+    assertThat(below.get(KEY)).isEqualTo(bytes("after"));
+  }
+
+  @Test
+  void closingCancelsACheckpointThatHasNotBegun() {
+    Runnable finish = engine.startCheckpoint("checkpoint");
+
+    engine.close();
+
+    assertThatThrownBy(finish::run).isInstanceOf(CancellationException.class);
+  }
+}

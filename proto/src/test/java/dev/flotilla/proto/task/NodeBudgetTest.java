@@ -1,0 +1,106 @@
+package dev.flotilla.proto.task;
+
+import static dev.flotilla.proto.task.BackgroundKind.CLEANUP;
+import static dev.flotilla.proto.task.BackgroundKind.LARGE_COMMAND;
+import static dev.flotilla.proto.task.BackgroundKind.MOVE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class NodeBudgetTest {
+  private static final long MILLI = 1_000_000;
+
+  private long now = -5_000 * MILLI;
+  private final NodeBudget budget = new NodeBudget(() -> now);
+
+  private void interval(int promptRequests, int lateRequests) {
+    for (int i = 0; i < promptRequests + lateRequests; i++) {
+      budget.recordClientDelay(NodeBudget.TARGET_DELAY_NANOS + (i < lateRequests ? 1 : 0));
+    }
+    now += NodeBudget.INTERVAL_NANOS;
+  }
+
+  private void overload() {
+    for (int i = 0; i < 10; i++) {
+      interval(0, 10);
+    }
+  }
+
+  /** Returns the waits of three steps of 2 ms that arrive together. */
+  private List<Long> waitsInMillis(BackgroundKind kind, double votersShare, double debt) {
+    budget.recordStep(kind, 2 * MILLI);
+    return Stream.generate(() -> budget.reserveStep(kind, votersShare, debt) / MILLI)
+        .limit(3)
+        .toList();
+  }
+
+  @Test
+  void theShareHalvesWhileClientsWaitAndStopsAtTheFloor() {
+    interval(10, 10);
+    assertThat(budget.share()).isEqualTo(0.5);
+    overload();
+    assertThat(budget.share()).isEqualTo(0.1);
+    budget.setFloorPercent(100);
+    assertThat(budget.share()).isEqualTo(1);
+  }
+
+  @Test
+  void manyPromptRequestsAndRareLateOnesTakeNothing() {
+    interval(10_000, 100);
+    interval(0, 1);
+    assertThat(budget.share()).isEqualTo(1);
+  }
+
+  @Test
+  void theShareRecoversGradually() {
+    overload();
+    interval(10, 0);
+    assertThat(budget.share()).isStrictlyBetween(0.1, 0.2);
+    now += 10_000 * MILLI;
+    assertThat(budget.share()).isEqualTo(1);
+  }
+
+  @Test
+  void clientsThatAreTooSlowedToSendAnythingGiveTheBackgroundNoMoreTime() {
+    overload();
+    now += 1_000 * MILLI;
+    budget.recordClientDelay(1_000 * MILLI);
+    now += NodeBudget.INTERVAL_NANOS;
+    assertThat(budget.share()).isEqualTo(0.1);
+  }
+
+  @Test
+  void stepsTakeTurnsAndEachKindHasItsOwnTime() {
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 0L, 0L);
+    overload();
+    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 20L, 40L);
+    assertThat(waitsInMillis(MOVE, 1, 0)).containsExactly(0L, 20L, 40L);
+    assertThat(budget.waitedNanos(MOVE)).isEqualTo(60 * MILLI);
+  }
+
+  @Test
+  void aLeaderObeysItsSlowestVoter() {
+    assertThat(waitsInMillis(CLEANUP, 0.2, 0)).containsExactly(0L, 10L, 20L);
+  }
+
+  @Test
+  void debtAndWaitingClientsRaiseTheLeastShare() {
+    overload();
+    assertThat(waitsInMillis(CLEANUP, 0.1, 1)).containsExactly(0L, 4L, 8L);
+    assertThat(waitsInMillis(LARGE_COMMAND, 0.1, 0)).containsExactly(0L, 8L, 16L);
+    assertThat(budget.debt(CLEANUP)).isEqualTo(1);
+    now += 2_000 * MILLI;
+    assertThat(budget.debt(CLEANUP)).isZero();
+  }
+
+  @Test
+  void fileCopiesAreChargedByTimeAndBytesAndAStalledOneStopsNothing() {
+    assertThat(budget.spend(MILLI, 1 << 20)).isZero();
+    overload();
+    assertThat(budget.spend(MILLI, 8 << 20)).isZero();
+    assertThat(budget.spend(60_000 * MILLI, 0)).isEqualTo(635 * MILLI);
+    assertThat(budget.spend(MILLI, 0)).isEqualTo(NodeBudget.MAX_WAIT_NANOS);
+  }
+}

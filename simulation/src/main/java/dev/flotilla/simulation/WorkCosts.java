@@ -1,0 +1,114 @@
+package dev.flotilla.simulation;
+
+import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.ReadPool;
+import dev.flotilla.kv.engine.WriteBackEngine;
+import dev.flotilla.simulation.world.Host;
+import java.lang.reflect.InvocationHandler;
+import java.lang.reflect.InvocationTargetException;
+import java.lang.reflect.Method;
+import java.lang.reflect.Proxy;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import java.util.LinkedHashSet;
+import java.util.SequencedSet;
+import java.util.concurrent.Executor;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Charges simulated time for a replica's work, so that a run can show who waits for whom. A thread
+ * is busy for the time that it was charged, and its replies leave only then.
+ */
+final class WorkCosts {
+  private static final int DISK_QUEUE_DEPTH = 32;
+  private static final int CACHED_BLOCKS = 1_024;
+
+  private final Host host;
+  private final long recordNanos;
+  private final long diskReadNanos;
+
+  /** The keys in the engine's block cache, least recently used first. */
+  private final SequencedSet<ByteBuffer> cached = new LinkedHashSet<>();
+
+  /** When each of the disk's parallel reads ends. */
+  private final long[] diskFreeNanos = new long[DISK_QUEUE_DEPTH];
+
+  /** The time that the read pool's threads have waited, which the pool sees on its clock. */
+  private long poolNanos;
+
+  /**
+   * Creates the costs of one replica.
+   *
+   * @param recordNanos the CPU time to read or write a record
+   * @param diskReadNanos the time to read a record that no cache has
+   */
+  WorkCosts(Host host, long recordNanos, long diskReadNanos) {
+    this.host = host;
+    this.recordNanos = recordNanos;
+    this.diskReadNanos = diskReadNanos;
+  }
+
+  /** Returns a write-back cache in front of the store, with a read pool. */
+  KvEngine engine(KvEngine store, Executor flushes, int cacheBytes, int scannedPrefix) {
+    ReadPool reads = new ReadPool(this::readInParallel, () -> host.clock().nanoTime() + poolNanos);
+    KvEngine disk = intercept(store, this::chargeDisk);
+    return intercept(
+        new WriteBackEngine(disk, flushes, reads, cacheBytes, scannedPrefix), this::chargeCpu);
+  }
+
+  private void readInParallel(Runnable read) {
+    Arrays.sort(diskFreeNanos);
+    diskFreeNanos[0] =
+        Math.max(diskFreeNanos[0], host.world().timeline().nowNanos()) + diskReadNanos;
+    host.world().timeline().at(diskFreeNanos[0], read);
+  }
+
+  private void chargeDisk(Method method, Object[] arguments) {
+    if (method.getName().equals("get") && isMiss((byte[]) arguments[0])) {
+      host.clock().addDelay(diskReadNanos);
+    } else if (method.getName().equals("warm") && isMiss((byte[]) arguments[0])) {
+      poolNanos += diskReadNanos;
+    }
+  }
+
+  private boolean isMiss(byte[] key) {
+    boolean isMiss = !cached.remove(ByteBuffer.wrap(key));
+    cached.add(ByteBuffer.wrap(key));
+    if (cached.size() > CACHED_BLOCKS) {
+      cached.removeFirst();
+    }
+    return isMiss;
+  }
+
+  private void chargeCpu(Method method, Object[] arguments) {
+    if (method.getName().equals("get")) {
+      host.clock().addDelay(recordNanos);
+    } else if (arguments[0] instanceof KvEngine.KvWrites writes) {
+      writes.replay((_, _) -> host.clock().addDelay(recordNanos));
+    }
+  }
+
+  private interface Charge {
+    void before(Method method, Object[] arguments);
+  }
+
+  private static KvEngine intercept(KvEngine engine, Charge charge) {
+    InvocationHandler handler = (_, method, arguments) -> call(engine, charge, method, arguments);
+    return (KvEngine)
+        Proxy.newProxyInstance(
+            KvEngine.class.getClassLoader(), new Class<?>[] {KvEngine.class}, handler);
+  }
+
+  private static @Nullable Object call(
+      KvEngine engine, Charge charge, Method method, Object @Nullable [] arguments)
+      throws Throwable {
+    if (arguments != null) {
+      charge.before(method, arguments);
+    }
+    try {
+      return method.invoke(engine, arguments);
+    } catch (InvocationTargetException e) {
+      throw e.getTargetException();
+    }
+  }
+}

@@ -1,0 +1,55 @@
+package dev.flotilla.simulation;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.Scenarios.Profile;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
+
+/** Simulations in which work costs time. {@code -Dflotilla.maintenance.seeds=20} runs more. */
+final class MaintenanceSimulationTest {
+  private static final long SEEDS = Long.getLong("flotilla.maintenance.seeds", 1);
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  static List<Named<LongConsumer>> runs() {
+    return List.of(
+        Named.of("an expiry alone", MaintenanceRuns::expiryAlone),
+        Named.of("an expiry beside a bystander", MaintenanceRuns::expiryBesideBystander),
+        Named.of("an expiry with a slow voter", MaintenanceRuns::expiryWithSlowVoter),
+        Named.of("an expiry under saturation", MaintenanceRuns::expiryUnderSaturation),
+        Named.of("reads on a slow disk", MaintenanceRuns::readsOnSlowDisk),
+        Named.of("writes on a slow disk", MaintenanceRuns::writesOnSlowDisk));
+  }
+
+  @ParameterizedTest
+  @MethodSource("runs")
+  void delaysStayWithinTheirBounds(LongConsumer run) {
+    for (long i = 1; i <= SEEDS; i++) {
+      long seed = i;
+      assertThatNoException().as("seed %d", seed).isThrownBy(() -> run.accept(seed));
+    }
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"SWARM", "ELASTIC", "CACHES", "LARGE"})
+  void historiesStayLinearizableWhileStepsAreHeldBackAndReadsOvertaken(Profile profile) {
+    for (long seed = 1; seed <= SEEDS; seed++) {
+      RunResult result =
+          Simulation.run(Scenarios.generate(seed, profile).with(Scenario.Feature.WORK_COSTS));
+      assertThat(result.violation()).as("seed %d", seed).isNull();
+    }
+  }
+}
