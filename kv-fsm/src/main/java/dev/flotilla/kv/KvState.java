@@ -134,6 +134,10 @@ final class KvState extends MovableState implements QuotaGroup {
     return slotRevisions[slot];
   }
 
+  boolean isRevisionLoaded(int slot) {
+    return slotRevisions[slot] != NOT_LOADED;
+  }
+
   /** Increments the slot's revision to at least {@code min}. */
   void raiseRevision(int slot, long min) {
     long current = revision(slot);

@@ -160,7 +160,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   public void prefetch(List<CommittedEntry> entries) {
     checkUsable();
-    prefetchRecords(() -> LikelyReads.of(entries));
+    var _ = engine().prefetch(() -> LikelyReads.of(entries, state()));
   }
 
   /** Leaves out the large records, because a write reads only their summaries. */

@@ -9,6 +9,7 @@ import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -16,18 +17,35 @@ import java.util.List;
 final class LikelyReads {
   private LikelyReads() {}
 
-  static List<byte[]> of(List<CommittedEntry> entries) {
+  /** Returns the keys' records, the revisions of their slots, and the clients' sessions. */
+  static List<byte[]> of(List<CommittedEntry> entries, KvState state) {
     List<byte[]> keys = new ArrayList<>();
+    List<byte[]> others = new ArrayList<>();
     for (CommittedEntry entry : entries) {
       for (byte[] bytes : entry.commands()) {
         Command command = Messages.parse(Command.parser(), bytes);
         if (command != null) {
           add(command, keys);
           CommandOperation.of(command).nestedCommands(command).forEach(inner -> add(inner, keys));
+          addSession(command, others);
         }
       }
     }
-    return keys;
+    keys.stream()
+        .mapToInt(KeyCodec::slotOf)
+        .filter(slot -> !state.isRevisionLoaded(slot))
+        .distinct()
+        .forEach(slot -> others.add(KeyCodec.slotRevisionKey(slot)));
+    others.addAll(state.summaries().withoutSummary(keys));
+    return others;
+  }
+
+  private static void addSession(Command command, List<byte[]> keys) {
+    ByteString key = CommandOperation.of(command).key(command);
+    if (command.getSeq() != 0 && !key.isEmpty()) {
+      keys.add(
+          KeyCodec.session(Slots.of(key), command.getClientIdHigh(), command.getClientIdLow()));
+    }
   }
 
   static List<byte[]> ofQuery(byte[] bytes) {

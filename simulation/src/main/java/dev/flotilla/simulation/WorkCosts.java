@@ -92,17 +92,18 @@ final class WorkCosts {
     void before(Method method, Object[] arguments);
   }
 
-  private static KvEngine intercept(KvEngine engine, Charge charge) {
+  private KvEngine intercept(KvEngine engine, Charge charge) {
     InvocationHandler handler = (_, method, arguments) -> call(engine, charge, method, arguments);
     return (KvEngine)
         Proxy.newProxyInstance(
             KvEngine.class.getClassLoader(), new Class<?>[] {KvEngine.class}, handler);
   }
 
-  private static @Nullable Object call(
+  private @Nullable Object call(
       KvEngine engine, Charge charge, Method method, Object @Nullable [] arguments)
       throws Throwable {
-    if (arguments != null) {
+    boolean isNodesWork = host.isInPass() && !host.world().isChecking();
+    if (arguments != null && (isNodesWork || method.getName().equals("warm"))) {
       charge.before(method, arguments);
     }
     try {

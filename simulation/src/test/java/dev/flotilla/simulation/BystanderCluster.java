@@ -24,6 +24,7 @@ import dev.flotilla.simulation.world.Topology;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import dev.flotilla.slot.Slots;
+import java.lang.reflect.InvocationHandler;
 import java.lang.reflect.Proxy;
 import java.util.ArrayList;
 import java.util.List;
@@ -75,13 +76,20 @@ final class BystanderCluster {
     IDS.forEach(this::placeLeader);
   }
 
-  /** The invariant checker is left out, because its audits would be charged as work. */
+  /**
+   * The invariant checker is left out, because its audits would read all keys through the caches.
+   */
   private static RunObserver ignoringObserver() {
+    InvocationHandler ignore =
+        (_, method, arguments) ->
+            switch (method.getName()) {
+              case "withChecks" -> arguments[2];
+              case "onReadArrival" -> new RunObserver.ReadArrival(0, 0, 0, 0);
+              default -> null;
+            };
     return (RunObserver)
         Proxy.newProxyInstance(
-            RunObserver.class.getClassLoader(),
-            new Class<?>[] {RunObserver.class},
-            (_, _, _) -> null);
+            RunObserver.class.getClassLoader(), new Class<?>[] {RunObserver.class}, ignore);
   }
 
   private StateMachine open(Host host, int group, String directory) {

@@ -67,9 +67,10 @@ public final class MaintenanceRuns {
     cluster.load(keys, 0);
     long dueNanos = loadExpiringKeys(cluster, 1_280, group -> group == 1);
     SplittableRandom random = new SplittableRandom(seed);
-    long[] replies = cluster.startClients(8, Long.MAX_VALUE, () -> put(any(keys, random), 0));
+    long[] replies = cluster.startClients(100, Long.MAX_VALUE, () -> get(any(keys, random)));
     awaitExpiry(cluster);
-    requireAtMost("the time per reply", (cluster.now() - dueNanos) / replies[0], 2);
+    requireAtMost(
+        "the time per hundred replies", 100 * (cluster.now() - dueNanos) / replies[0], 30);
   }
 
   public static void readsOnSlowDisk(long seed) {

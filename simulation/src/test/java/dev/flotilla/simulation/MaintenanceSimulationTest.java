@@ -10,12 +10,14 @@ import java.util.List;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /** Simulations in which work costs time. {@code -Dflotilla.maintenance.seeds=20} runs more. */
+@Tag("slow")
 final class MaintenanceSimulationTest {
   private static final long SEEDS = Long.getLong("flotilla.maintenance.seeds", 1);
 

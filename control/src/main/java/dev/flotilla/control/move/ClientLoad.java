@@ -20,8 +20,15 @@ final class ClientLoad {
   private final Map<Integer, Reading> readings = new TreeMap<>();
   private final Map<Integer, Boolean> isBusy = new TreeMap<>();
 
+  private boolean isIgnored;
+
   ClientLoad(Timers timers) {
     this.timers = timers;
+  }
+
+  /** Lets moves ignore clients if the operator gives background work all the time. */
+  void setBackgroundPercent(int percent) {
+    isIgnored = percent == 100;
   }
 
   /** Records a group's cumulative request count, which restarts when the leader changes. */
@@ -50,7 +57,8 @@ final class ClientLoad {
    * steps, and counts as busy until then. The target reports only once per move.
    */
   boolean affects(Move move) {
-    return isBusy.getOrDefault(move.getSource(), true)
-        || isBusy.getOrDefault(move.getTarget(), false);
+    return !isIgnored
+        && (isBusy.getOrDefault(move.getSource(), true)
+            || isBusy.getOrDefault(move.getTarget(), false));
   }
 }

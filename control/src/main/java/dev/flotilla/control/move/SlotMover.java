@@ -3,6 +3,7 @@ package dev.flotilla.control.move;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.control.GroupCalls;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
@@ -128,6 +129,9 @@ public final class SlotMover {
     if (state.featureLevel() < Levels.V0_2 || !state.slotMigrationEnabled()) {
       return;
     }
+    context
+        .load()
+        .setBackgroundPercent(PlacementSettings.of(state.placement()).backgroundPercent());
     MisplacedSlots misplaced = new MisplacedSlots(state, ring(state));
     if (running.isEmpty() && misplaced.sources().isEmpty()) {
       context.load().reset();

@@ -9,8 +9,10 @@ import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.driver.ClusterDriver;
 import dev.flotilla.control.driver.PlacementOptions;
+import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
@@ -88,7 +90,7 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   int distanceMillis;
 
   /** How long the leaders hold a background step back. */
-  int backgroundMillis;
+  private int backgroundMillis;
 
   /** Every command that was sent to a group. */
   final List<MoveCommand> steps = new ArrayList<>();
@@ -124,9 +126,17 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
     cluster.apply(new StateChange(cluster.state).put(spec(group).setWeight(weight).build()));
   }
 
+  void setBackgroundPercent(int percent) {
+    PlacementSettings given = PlacementSettings.DEFAULT.with("background-percent", "" + percent);
+    cluster.apply(
+        new StateChange(cluster.state)
+            .put(StateKeys.PLACEMENT, given.storeIn(cluster.state.placement())));
+  }
+
   /** Loads each group with so many reads that its leader holds background steps back. */
   void saturate() {
-    backgroundMillis = 5;
+    backgroundMillis =
+        PlacementSettings.of(cluster.state.placement()).backgroundPercent() < 100 ? 5 : 0;
     every(
         10, () -> groups.keySet().forEach(id -> IntStream.range(0, 12).forEach(_ -> get(id, "k"))));
   }

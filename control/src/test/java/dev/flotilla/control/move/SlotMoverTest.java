@@ -141,11 +141,11 @@ class SlotMoverTest {
   }
 
   @Test
-  void movesAreSlowOnlyWhileLeadersHoldTheirStepsBack() {
-    long idle = millisToMove(false, 0);
+  void movesRestOnlyWhileClientsAreServedAndAsTheOperatorSays() {
+    long idle = millisToMove(false, 10);
     assertThat(idle).isLessThan(2_000);
-    assertThat(millisToMove(true, 20)).isGreaterThan(3 * idle);
-    assertThat(millisToMove(true, 0)).isLessThan(idle * 3 / 2);
+    assertThat(millisToMove(true, 10)).isGreaterThan(3 * idle);
+    assertThat(millisToMove(true, 100)).isLessThan(idle * 3 / 2);
   }
 
   @Test
@@ -164,26 +164,27 @@ class SlotMoverTest {
 
     assertThat(scene.failed).extracting(Move::getProblem).anyMatch(why -> why.contains("handover"));
     assertThat(scene.steps)
-        .filteredOn(step -> step.getImportPage().getPage().getNumber() == 2)
         .filteredOn(step -> step.getImportPage().getPage().getCount() > 0)
-        .isNotEmpty()
-        .allMatch(MoveCommand::getBackground);
+        .allMatch(MoveCommand::getBackground)
+        .extracting(MoveCommand::getMoveId)
+        .anyMatch(id -> id == scene.failed.getFirst().getId())
+        .anyMatch(id -> id > scene.failed.getFirst().getId());
     assertThat(scene.steps)
         .filteredOn(MoveCommand::getBackground)
         .allMatch(step ->
             step.hasTrim() || (step.hasImportPage() && !step.getImportPage().getPage().hasSeal()));
   }
 
-  private static long millisToMove(boolean loaded, int backgroundMillis) {
+  private static long millisToMove(boolean loaded, int percent) {
     MoveScene scene = new MoveScene(1);
     scene.settings = settings(1 << 30, 2_048);
+    scene.setBackgroundPercent(percent);
     scene.setWeight(3, 1);
     String tag = scene.movingTag();
     IntStream.range(0, 3_000).forEach(i -> scene.put(tag + i, "v"));
     if (loaded) {
       scene.saturate();
     }
-    scene.backgroundMillis = backgroundMillis;
     scene.drive();
     scene.settle();
     return scene.cluster.millis();

@@ -92,6 +92,7 @@ public final class Host {
   private boolean spaceLimited;
   private long minFreeBytes = Long.MAX_VALUE;
   private boolean damaged;
+  private boolean isInPass;
 
   Host(World world, int id, HostClock clock, World.StateMachineFactory machines) {
     this.world = world;
@@ -156,6 +157,11 @@ public final class Host {
 
   public boolean isPaused() {
     return pausedUntilNanos > world.timeline().nowNanos();
+  }
+
+  /** Returns whether one of the node's threads is running. */
+  public boolean isInPass() {
+    return isInPass;
   }
 
   public int startCount() {
@@ -523,10 +529,13 @@ public final class Host {
   /** Runs a pass of a thread and checks the result. */
   long runPass(String thread, LongSupplier pass) {
     long delay;
+    isInPass = true;
     try {
       delay = pass.getAsLong();
     } catch (HostDiskFaults.PowerCut e) {
       delay = Long.MAX_VALUE;
+    } finally {
+      isInPass = false;
     }
     if (powerCut) {
       exit = null; // the node may have treated the power cut as an error

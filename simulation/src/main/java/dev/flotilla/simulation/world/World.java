@@ -72,6 +72,7 @@ public final class World {
   private final CoverageMarks coverage = new CoverageMarks();
   private final boolean overlapsRollCalls;
   private boolean hasReadCaches;
+  private int runningChecks;
   private @Nullable Violation violation;
 
   public World(
@@ -127,11 +128,19 @@ public final class World {
 
   /** Runs a check and records any violation instead of throwing it into the code under test. */
   public void check(Runnable check) {
+    runningChecks++;
     try {
       check.run();
     } catch (Violation e) {
       report(e);
+    } finally {
+      runningChecks--;
     }
+  }
+
+  /** Returns whether the simulator itself is at work, which costs no simulated time. */
+  public boolean isChecking() {
+    return runningChecks > 0;
   }
 
   public Trace trace() {
