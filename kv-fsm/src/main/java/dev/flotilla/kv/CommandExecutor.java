@@ -18,6 +18,7 @@ import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ExecutedCommand;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.kv.txn.ParticipantSteps;
 import dev.flotilla.kv.txn.PrimarySteps;
 import dev.flotilla.proto.kv.v1.AssignSlots;
@@ -162,11 +163,11 @@ final class CommandExecutor {
               : raiseValueLimit(command.getRaiseValueLimit());
       case TICK -> {
         // A tick changes no key, but its entry's timestamp advances the clock by which keys expire.
-        // It has three options. Background expiry moves most removal of expired keys from clients'
-        // entries to ticks. Reclaiming space compacts the storage engine. The refused list adds the
-        // writes that a balancer rejected to the statistics of their storage quotas.
         if (command.getTick().getBackgroundExpiry() && !fromClient) {
-          state.enableBackgroundExpiry();
+          state.advanceSweepMode(SweepMode.BACKGROUND);
+        }
+        if (command.getTick().getPacedSweep() && !fromClient) {
+          state.advanceSweepMode(SweepMode.PACED);
         }
         if (command.getTick().getReclaimSpace()) {
           reclaimSpace.run();

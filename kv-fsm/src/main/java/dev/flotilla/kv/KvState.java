@@ -15,6 +15,7 @@ import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.SessionTable;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.kv.txn.ReservationTable;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.MovedIn;
@@ -250,12 +251,8 @@ final class KvState extends MovableState implements QuotaGroup {
     store(table);
   }
 
-  /**
-   * Leaves the removal of most expired records to log entries that the leader proposes for that
-   * purpose, instead of doing it while applying clients' entries.
-   */
-  void enableBackgroundExpiry() {
-    store(slotTable.withBackgroundExpiry());
+  void advanceSweepMode(SweepMode mode) {
+    store(slotTable.withAtLeast(mode));
   }
 
   private void store(OwnedSlots table) {

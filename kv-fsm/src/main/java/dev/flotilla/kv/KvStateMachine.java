@@ -12,6 +12,7 @@ import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
 import dev.flotilla.kv.state.Messages;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.AssignSlots;
 import dev.flotilla.proto.kv.v1.Command;
@@ -61,11 +62,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private static final byte[] ENABLE_BACKGROUND_EXPIRY =
       encode(Tick.newBuilder().setBackgroundExpiry(true));
 
-  /**
-   * How long before a group's first record expires the group enables background expiry. With
-   * background expiry, ticks remove most expired records. Without it, they are removed while
-   * clients' log entries are applied.
-   */
+  private static final byte[] ENABLE_PACED_SWEEP = encode(Tick.newBuilder().setPacedSweep(true));
+
+  /** How long before its first record expires a group advances its {@link SweepMode}. */
   private static final long ENABLE_AHEAD_MILLIS = 1_000;
 
   /**
@@ -191,9 +190,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     // Records whose expiry sweep() has deferred return to the expiry index once their slots have
     // stopped migrating.
     state().deferredExpiry().reinsert(expiry());
-    // A removed collection's parts (sub-records) are deleted gradually, a limited number per log
-    // entry. Start this entry's count.
-    records.parts().beginSweep();
+    records.parts().beginSweep(sweepMode(), entry.fromClients());
   }
 
   /** Removes an expired record, or defers that until its slot's migration has ended. */
@@ -367,16 +364,21 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     }
     // The tick for the earliest expiry, if any.
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
-    // Background expiry needs the feature level (the cluster-wide version) of release 0.6.
-    return hasBackgroundExpiry() || options.featureLevel().getAsInt() < Levels.V0_6
-        ? sweep
-        : sweep.map(due ->
-            new Wake(Math.max(0, due.atMillis() - ENABLE_AHEAD_MILLIS), ENABLE_BACKGROUND_EXPIRY));
+    int level = options.featureLevel().getAsInt();
+    boolean mayPace = level >= Levels.V0_7 && sweepMode().isBefore(SweepMode.PACED);
+    if (mayPace && records.parts().hasChanged()) {
+      return Optional.of(new Wake(0, ENABLE_PACED_SWEEP)); // before a collection is deleted
+    }
+    if (mayPace || (level >= Levels.V0_6 && sweepMode().isBefore(SweepMode.BACKGROUND))) {
+      byte[] enable = mayPace ? ENABLE_PACED_SWEEP : ENABLE_BACKGROUND_EXPIRY;
+      return sweep.map(due -> new Wake(Math.max(0, due.atMillis() - ENABLE_AHEAD_MILLIS), enable));
+    }
+    return sweep;
   }
 
   @Override
-  protected boolean hasBackgroundExpiry() {
-    return state().slotTable().hasBackgroundExpiry();
+  protected SweepMode sweepMode() {
+    return state().slotTable().sweepMode();
   }
 
   private static byte[] encode(Tick.Builder tick) {

@@ -4,6 +4,7 @@ import dev.flotilla.kv.move.MoveStates;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.slot.SlotRange;
 import dev.flotilla.slot.Slots;
 import java.util.BitSet;
@@ -19,24 +20,22 @@ import java.util.function.IntConsumer;
 final class OwnedSlots {
   /** The table of a group that has not received its first assignment. */
   static final OwnedSlots NONE =
-      new OwnedSlots(0, KvSettings.DEFAULT, new BitSet(), /* backgroundExpiry= */ false);
+      new OwnedSlots(0, KvSettings.DEFAULT, new BitSet(), SweepMode.IN_EVERY_ENTRY);
 
   private static final int OWNED = 1;
 
-  /**
-   * The encoded table lists slot ranges, each with a state byte. An empty range with this state
-   * encodes {@link #hasBackgroundExpiry}. Written only from feature level 7 (the cluster-wide
-   * format version) on.
-   */
-  private static final int BACKGROUND_EXPIRY = 2;
+  // The encoded table lists slot ranges, each with a state byte. An empty range with one of these
+  // states encodes the sweep mode.
+  private static final int BACKGROUND_SWEEP = 2;
+  private static final int PACED_SWEEP = 3;
 
   private final long epoch;
   private final KvSettings settings;
   private final BitSet owned;
-  private final boolean backgroundExpiry;
+  private final SweepMode sweepMode;
 
-  private OwnedSlots(long epoch, KvSettings settings, BitSet owned, boolean backgroundExpiry) {
-    this.backgroundExpiry = backgroundExpiry;
+  private OwnedSlots(long epoch, KvSettings settings, BitSet owned, SweepMode sweepMode) {
+    this.sweepMode = sweepMode;
     this.epoch = epoch;
     this.settings = settings;
     this.owned = owned;
@@ -56,7 +55,7 @@ final class OwnedSlots {
       }
       owned.set(range.from(), range.to());
     }
-    return new OwnedSlots(epoch, settings, owned, /* backgroundExpiry= */ false);
+    return new OwnedSlots(epoch, settings, owned, SweepMode.IN_EVERY_ENTRY);
   }
 
   long epoch() {
@@ -72,16 +71,13 @@ final class OwnedSlots {
     return settings;
   }
 
-  /**
-   * Returns whether most expired records are removed by log entries that the leader proposes for
-   * that purpose, rather than while applying clients' entries.
-   */
-  boolean hasBackgroundExpiry() {
-    return backgroundExpiry;
+  SweepMode sweepMode() {
+    return sweepMode;
   }
 
-  OwnedSlots withBackgroundExpiry() {
-    return new OwnedSlots(epoch, settings, owned, /* backgroundExpiry= */ true);
+  /** Returns the table with this mode, unless it has a later one. */
+  OwnedSlots withAtLeast(SweepMode mode) {
+    return sweepMode.isBefore(mode) ? new OwnedSlots(epoch, settings, owned, mode) : this;
   }
 
   boolean owns(int slot) {
@@ -89,7 +85,7 @@ final class OwnedSlots {
   }
 
   OwnedSlots with(KvSettings changed) {
-    return new OwnedSlots(epoch, changed, owned, backgroundExpiry);
+    return new OwnedSlots(epoch, changed, owned, sweepMode);
   }
 
   /**
@@ -100,14 +96,14 @@ final class OwnedSlots {
   OwnedSlots with(BitSet slots, long moveEpoch) {
     BitSet more = (BitSet) owned.clone();
     more.or(slots);
-    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, more, backgroundExpiry);
+    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, more, sweepMode);
   }
 
   /** Returns the table without the slots of an outgoing move. */
   OwnedSlots without(BitSet slots, long moveEpoch) {
     BitSet fewer = (BitSet) owned.clone();
     fewer.andNot(slots);
-    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, fewer, backgroundExpiry);
+    return new OwnedSlots(Math.max(epoch, moveEpoch), settings, fewer, sweepMode);
   }
 
   byte[] toBitmap() {
@@ -137,8 +133,9 @@ final class OwnedSlots {
       writer.writeNumber(from).writeNumber(to - from).writeByte(OWNED).writeNumber(epoch);
       from = owned.nextSetBit(to);
     }
-    if (backgroundExpiry) {
-      writer.writeNumber(0).writeNumber(0).writeByte(BACKGROUND_EXPIRY).writeNumber(epoch);
+    if (sweepMode != SweepMode.IN_EVERY_ENTRY) {
+      int state = sweepMode == SweepMode.PACED ? PACED_SWEEP : BACKGROUND_SWEEP;
+      writer.writeNumber(0).writeNumber(0).writeByte(state).writeNumber(epoch);
     }
     return writer.toArray();
   }
@@ -154,19 +151,19 @@ final class OwnedSlots {
             reader.readNumber(),
             reader.readNumber());
     BitSet owned = new BitSet(Slots.COUNT);
-    boolean backgroundExpiry = false;
+    SweepMode sweepMode = SweepMode.IN_EVERY_ENTRY;
     while (!reader.atEnd()) {
       int from = reader.readInt();
       int to = from + reader.readInt();
       int state = reader.readByte();
-      if (state == BACKGROUND_EXPIRY && from == to) {
-        backgroundExpiry = true;
+      if ((state == BACKGROUND_SWEEP || state == PACED_SWEEP) && from == to) {
+        sweepMode = state == PACED_SWEEP ? SweepMode.PACED : SweepMode.BACKGROUND;
       } else if (state != OWNED) {
         throw new IllegalStateException("the slot table holds the unknown state " + state);
       }
       reader.readNumber();
       owned.set(from, to);
     }
-    return new OwnedSlots(epoch, settings, owned, backgroundExpiry);
+    return new OwnedSlots(epoch, settings, owned, sweepMode);
   }
 }

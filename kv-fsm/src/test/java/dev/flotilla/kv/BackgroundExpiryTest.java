@@ -56,6 +56,27 @@ final class BackgroundExpiryTest {
   }
 
   @Test
+  void atLevel8AClientsEntryRemovesRecordsOnlyIfItAddsSome() {
+    level = Levels.V0_7;
+    expireManyKeys();
+
+    assertThat(removedBy(Commands.put("lasting", "v"))).isZero();
+    assertThat(removedBy(Commands.putFor("expiring", "v", 9_000))).isEqualTo(2);
+    for (int tick = 0; tick < 10; tick++) {
+      wake();
+    }
+    assertThat(replica.machine.stats().keys()).isEqualTo(2);
+  }
+
+  @Test
+  void aClientCannotEnablePacingAndLevel7DoesNot() {
+    expireManyKeys();
+    replica.apply(Command.newBuilder().setTick(Tick.newBuilder().setPacedSweep(true)).build());
+
+    assertThat(removedBy(Commands.put("lasting", "v"))).isEqualTo(8);
+  }
+
+  @Test
   void belowLevel7EveryEntrySweepsAsInEarlierReleasesWhateverAClientAsks() {
     level = Levels.V0_5;
     expireManyKeys();

@@ -50,12 +50,12 @@ class ReplayTest {
   }
 
   @ParameterizedTest
-  @ValueSource(longs = {1, 2})
+  @ValueSource(longs = {1, 2, 3})
   void everyLifeOfALogWithBackgroundExpiryComesToTheSameState(long seed) {
     List<CommittedEntry> log = new RandomLog(seed).entries(600);
     byte[] enable =
         Command.newBuilder()
-            .setTick(Tick.newBuilder().setBackgroundExpiry(true))
+            .setTick(Tick.newBuilder().setBackgroundExpiry(true).setPacedSweep(seed == 3))
             .build()
             .toByteArray();
     // Each new assignment of slots turns the setting off again.

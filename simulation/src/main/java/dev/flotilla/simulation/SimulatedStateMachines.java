@@ -177,13 +177,12 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
         this::featureLevel);
   }
 
-  /**
-   * Returns the feature level, the cluster-wide version that enables new formats. Half of the seeds
-   * use the newest level, at which groups delete expired keys in the background, and the others use
-   * that of release 0.5.
-   */
+  /** Returns a feature level for each of the ways in which groups remove expired keys. */
   private int featureLevel() {
-    return DeterministicRandom.below(random.longAt(83, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_5;
+    if (DeterministicRandom.below(random.longAt(83, 0), 2) != 0) {
+      return Levels.V0_5;
+    }
+    return DeterministicRandom.below(random.longAt(84, 0), 2) == 0 ? Levels.NEWEST : Levels.V0_6;
   }
 
   KvSettings kvSettings() {

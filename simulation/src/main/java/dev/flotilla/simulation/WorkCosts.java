@@ -9,8 +9,10 @@ import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
 import java.lang.reflect.Proxy;
 import java.nio.ByteBuffer;
+import java.util.ArrayDeque;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
+import java.util.Queue;
 import java.util.SequencedSet;
 import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
@@ -29,6 +31,10 @@ final class WorkCosts {
 
   /** The keys in the engine's block cache, least recently used first. */
   private final SequencedSet<ByteBuffer> cached = new LinkedHashSet<>();
+
+  private record Read(long endNanos, Runnable task) {}
+
+  private final Queue<Read> reads = new ArrayDeque<>();
 
   /** When each of the disk's parallel reads ends. */
   private final long[] diskFreeNanos = new long[DISK_QUEUE_DEPTH];
@@ -50,22 +56,31 @@ final class WorkCosts {
 
   /** Returns a write-back cache in front of the store, with a read pool. */
   KvEngine engine(KvEngine store, Executor flushes, int cacheBytes, int scannedPrefix) {
-    ReadPool reads = new ReadPool(this::readInParallel, () -> host.clock().nanoTime() + poolNanos);
+    ReadPool pool = new ReadPool(this::readInParallel, () -> host.clock().nanoTime() + poolNanos);
     KvEngine disk = intercept(store, this::chargeDisk);
     return intercept(
-        new WriteBackEngine(disk, flushes, reads, cacheBytes, scannedPrefix), this::chargeCpu);
+        new WriteBackEngine(disk, flushes, pool, cacheBytes, scannedPrefix), this::chargeCpu);
   }
 
-  private void readInParallel(Runnable read) {
+  private void readInParallel(Runnable task) {
+    long nowNanos = host.clock().nanoTime();
     Arrays.sort(diskFreeNanos);
-    diskFreeNanos[0] =
-        Math.max(diskFreeNanos[0], host.world().timeline().nowNanos()) + diskReadNanos;
-    host.world().timeline().at(diskFreeNanos[0], read);
+    diskFreeNanos[0] = Math.max(diskFreeNanos[0], nowNanos) + diskReadNanos;
+    Read read = new Read(diskFreeNanos[0], task);
+    reads.add(read);
+    host.world().timeline().after(read.endNanos - nowNanos, () -> finishReadsUntil(read.endNanos));
+  }
+
+  private void finishReadsUntil(long nanos) {
+    while (!reads.isEmpty() && reads.peek().endNanos <= nanos) {
+      reads.remove().task.run();
+    }
   }
 
   private void chargeDisk(Method method, Object[] arguments) {
-    if (method.getName().equals("get") && isMiss((byte[]) arguments[0])) {
-      host.clock().addDelay(diskReadNanos);
+    if (method.getName().equals("get")) {
+      finishReadsUntil(host.clock().nanoTime()); // the pool works on while a pass waits
+      host.clock().addDelay(isMiss((byte[]) arguments[0]) ? diskReadNanos : 0);
     } else if (method.getName().equals("warm") && isMiss((byte[]) arguments[0])) {
       poolNanos += diskReadNanos;
     }

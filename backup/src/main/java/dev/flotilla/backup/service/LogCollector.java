@@ -425,14 +425,8 @@ final class LogCollector {
     if (entry.getKind() != EntryKind.ENTRY_KIND_COMMAND) {
       return;
     }
-    // An entry's payload (its frame) holds either a batch of client commands or one command of the
-    // cluster itself.
-    byte[] frame = entry.getPayload().toByteArray();
-    if (CommandFrame.isFromClients(frame)) {
-      for (byte[] command : CommandFrame.decode(frame)) {
-        featureLevel =
-            Math.max(featureLevel, CommandOperation.levelOf(ByteString.copyFrom(command)));
-      }
+    for (byte[] command : CommandFrame.decode(entry.getPayload().toByteArray())) {
+      featureLevel = Math.max(featureLevel, CommandOperation.levelOf(ByteString.copyFrom(command)));
     }
   }
 

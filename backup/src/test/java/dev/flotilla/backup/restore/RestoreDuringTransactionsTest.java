@@ -304,6 +304,6 @@ final class RestoreDuringTransactionsTest {
     Rebuild.Options options = RecordedCluster.at(START_MILLIS + 1);
     assertThatThrownBy(() -> Rebuild.of(old, older, options, workspace, ProgressMeter.silent()))
         .isInstanceOf(RestoreRefusedException.class)
-        .hasMessageContaining("needs nodes of release 0.6");
+        .hasMessageContaining("needs nodes of release 0.7");
   }
 }

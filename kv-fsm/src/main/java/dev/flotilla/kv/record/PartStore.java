@@ -3,6 +3,7 @@ package dev.flotilla.kv.record;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.state.ReplicatedState;
+import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.proto.operation.TxnLimits;
@@ -27,10 +28,17 @@ public final class PartStore {
    */
   private static final int SWEEP_BYTES = 4 << 20;
 
+  /** The limit of a tick in {@link SweepMode#PACED}, which takes about two milliseconds. */
+  private static final int PACED_BYTES = 128 << 10;
+
+  /** The limit of a client's entry in that mode, which suffices for a small collection. */
+  private static final int PACED_CLIENT_BYTES = 16 << 10;
+
   private final ReplicatedState state;
   private final RecordStore records;
   private int partsLeft;
   private long bytesLeft;
+  private boolean hasChanged;
 
   PartStore(ReplicatedState state, RecordStore records) {
     this.state = state;
@@ -55,6 +63,7 @@ public final class PartStore {
 
   /** Applies edits, which must have been validated against the current parts. */
   public void edit(int slot, PartsId id, List<PartEdit> edits) {
+    hasChanged |= !edits.isEmpty();
     for (PartEdit edit : edits) {
       byte[] key = KeyCodec.part(slot, id, edit.getNumber());
       PartRecord before = stored(key);
@@ -118,9 +127,15 @@ public final class PartStore {
   }
 
   /** Resets the sweep's budget. Must be called before the sweep of each log entry. */
-  public void beginSweep() {
+  public void beginSweep(SweepMode mode, boolean fromClients) {
     partsLeft = SWEEP_PARTS;
-    bytesLeft = SWEEP_BYTES;
+    bytesLeft =
+        mode != SweepMode.PACED ? SWEEP_BYTES : fromClients ? PACED_CLIENT_BYTES : PACED_BYTES;
+  }
+
+  /** Returns whether this replica has written a part since it started. */
+  public boolean hasChanged() {
+    return hasChanged;
   }
 
   /**

@@ -24,21 +24,8 @@ import java.util.function.Supplier;
  * boundaries. Periodic work such as the sweep therefore runs once per entry.
  */
 public abstract class EngineStateMachine<S extends ReplicatedState> implements StateMachine {
-  /** The maximum number of expired records swept per log entry. */
-  private static final int SWEEP_LIMIT = 256;
-
-  /**
-   * The sweep limit for an entry that no client sent, such as a tick, if {@linkplain
-   * #hasBackgroundExpiry background expiry} is enabled. Clients may have to wait for one such
-   * sweep.
-   */
-  private static final int BACKGROUND_SWEEP_LIMIT = 64;
-
-  /**
-   * The sweep limit for a client's entry, if background expiry is enabled. The limit suffices to
-   * remove isolated expired records promptly.
-   */
-  private static final int CLIENT_SWEEP_LIMIT = 8;
+  /** The most records that a client's entry removes beyond as many as it has added. */
+  private static final int MAX_EXTRA_SWEEP = 256;
 
   /**
    * The minimum interval between expiry ticks in an idle group. An expired record may remain stored
@@ -86,15 +73,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   /** Called after the entry's timestamp has advanced the clock, before the sweep. */
   protected void beginEntry(CommittedEntry entry) {}
 
-  /**
-   * Returns whether ticks, rather than clients' entries, remove most expired records. Each removal
-   * may read the disk, so after a mass expiry, a full sweep in every client's entry would stall the
-   * group until all records are gone. With background expiry, a client's entry removes only a few
-   * records, plus up to twice as many as it adds, so that writers cannot outpace the sweep. The
-   * result must depend only on the replicated state.
-   */
-  protected boolean hasBackgroundExpiry() {
-    return false;
+  /** Returns the mode, which must depend only on the replicated state. */
+  protected SweepMode sweepMode() {
+    return SweepMode.IN_EVERY_ENTRY;
   }
 
   /** Handles a record whose entry in the expiry index is due. */
@@ -170,25 +151,25 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
   private List<byte[]> applyEntry(CommittedEntry entry) {
     state.advanceClock(entry.stampMillis());
     beginEntry(entry);
-    boolean sweepsAfterwards = hasBackgroundExpiry() && entry.fromClients();
-    if (sweepsAfterwards) {
-      sweepUpTo(CLIENT_SWEEP_LIMIT);
-    } else {
-      sweepUpTo(hasBackgroundExpiry() ? BACKGROUND_SWEEP_LIMIT : SWEEP_LIMIT);
-    }
+    SweepMode mode = sweepMode();
+    sweepUpTo(entry.fromClients() ? mode.clientRecords : mode.tickRecords);
     long additionsBefore = expiry.additions();
     List<byte[]> results = new ArrayList<>(entry.commands().size());
     for (byte[] command : entry.commands()) {
       results.add(execute(command, entry.fromClients()));
     }
     int added = (int) (expiry.additions() - additionsBefore);
-    if (sweepsAfterwards && added > 0) {
-      sweepUpTo(added + Math.min(added, SWEEP_LIMIT));
+    if (mode != SweepMode.IN_EVERY_ENTRY && entry.fromClients()) {
+      // Removing more than the entry has added keeps writers from outpacing the sweep.
+      sweepUpTo(added + Math.min(added, MAX_EXTRA_SWEEP));
     }
     return results;
   }
 
   private void sweepUpTo(int records) {
+    if (records == 0) {
+      return;
+    }
     List<ExpiryIndex.DueEntry> due = expiry.due(state.clockMillis(), records);
     if (due.size() > 1) {
       prefetchRecords(() -> due.stream().map(ExpiryIndex.DueEntry::recordKey).toList());

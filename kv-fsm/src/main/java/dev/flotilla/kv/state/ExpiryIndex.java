@@ -1,8 +1,11 @@
 package dev.flotilla.kv.state;
 
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
+import java.util.NavigableSet;
 import java.util.OptionalLong;
+import java.util.TreeSet;
 
 /**
  * An index of records by expiry time. The index is derived from the records, so it is not part of
@@ -13,6 +16,9 @@ import java.util.OptionalLong;
  */
 public final class ExpiryIndex {
   private static final byte[] EMPTY = new byte[0];
+
+  /** The size of the keys that a scan reads beyond those that were asked for. */
+  private static final int BACKLOG_BYTES = 24 << 10;
 
   /** An index entry whose expiry time has been reached. */
   public record DueEntry(long atMillis, byte[] recordKey) {}
@@ -35,6 +41,14 @@ public final class ExpiryIndex {
 
   private long additions;
 
+  /**
+   * The first entries of the index, without a gap, while there is a backlog of due ones. Starting a
+   * scan costs as much as removing dozens of records, so one scan serves many log entries.
+   */
+  private final NavigableSet<byte[]> backlog = new TreeSet<>(Arrays::compareUnsigned);
+
+  private long backlogRollbacks;
+
   public ExpiryIndex(WriteBatch staged) {
     this.staged = staged;
   }
@@ -47,6 +61,7 @@ public final class ExpiryIndex {
    * Resets the cached bound. Must be called when the stored state is replaced, as by a snapshot.
    */
   public void load() {
+    backlog.clear();
     floorMillis = 0;
     floorExact = false;
   }
@@ -61,6 +76,9 @@ public final class ExpiryIndex {
     byte[] key = RecordKeys.expiry(atMillis, recordKey);
     listener.beforeChange(key, /* present= */ true);
     staged.putNew(key, EMPTY);
+    if (!backlog.isEmpty() && Arrays.compareUnsigned(key, backlog.last()) < 0) {
+      backlog.tailSet(key).clear();
+    }
     if (atMillis <= floorMillis) {
       floorMillis = atMillis;
       floorExact = true;
@@ -71,6 +89,9 @@ public final class ExpiryIndex {
     byte[] key = RecordKeys.expiry(atMillis, recordKey);
     listener.beforeChange(key, /* present= */ false);
     staged.delete(key);
+    if (!backlog.isEmpty()) {
+      backlog.remove(key);
+    }
     if (atMillis == floorMillis) {
       floorExact = false;
     }
@@ -81,10 +102,32 @@ public final class ExpiryIndex {
     if (clockMillis < floorMillis) {
       return List.of();
     }
-    List<DueEntry> due = new ArrayList<>();
+    if (backlogRollbacks != staged.rollbacks()) {
+      backlogRollbacks = staged.rollbacks();
+      backlog.clear();
+    }
+    if (backlog.size() < Math.max(1, limit)) {
+      readBacklog(clockMillis, limit);
+    } else {
+      floorMillis = RecordKeys.expiryMillis(backlog.first());
+    }
     floorExact = true;
+    List<DueEntry> due = new ArrayList<>();
+    for (byte[] key : backlog) {
+      long atMillis = RecordKeys.expiryMillis(key);
+      if (atMillis > clockMillis || due.size() == limit) {
+        break;
+      }
+      due.add(new DueEntry(atMillis, RecordKeys.expiringRecord(key)));
+    }
+    return due;
+  }
+
+  private void readBacklog(long clockMillis, int limit) {
+    backlog.clear();
     long from = floorMillis;
     floorMillis = Long.MAX_VALUE;
+    int[] extraBytes = {0};
     // The scan stays within the index's area (its key prefix).
     staged.scanArea(
         RecordKeys.expiry(from, EMPTY),
@@ -92,13 +135,9 @@ public final class ExpiryIndex {
         (key, value) -> {
           long atMillis = RecordKeys.expiryMillis(key);
           floorMillis = Math.min(floorMillis, atMillis);
-          if (atMillis > clockMillis || due.size() == limit) {
-            return false;
-          }
-          due.add(new DueEntry(atMillis, RecordKeys.expiringRecord(key)));
-          return true;
+          extraBytes[0] += backlog.size() < limit ? 0 : key.length;
+          return atMillis <= clockMillis && extraBytes[0] <= BACKLOG_BYTES && backlog.add(key);
         });
-    return due;
   }
 
   public OptionalLong earliestMillis() {

@@ -42,6 +42,7 @@ public final class WriteBatch implements KvEngine.KvWrites {
   private @Nullable Set<byte[]> shortLivedKeys;
 
   private boolean hasSavepoint;
+  private long rollbacks;
   private long freedBytes;
   private long newBytes;
 
@@ -105,7 +106,13 @@ public final class WriteBatch implements KvEngine.KvWrites {
     changedValues.clear();
   }
 
+  /** Returns the number of rollbacks so far, each of which invalidates what readers have cached. */
+  long rollbacks() {
+    return rollbacks;
+  }
+
   void rollback() {
+    rollbacks++;
     for (int i = changedKeys.size() - 1; i >= 0; i--) {
       byte[] key = changedKeys.get(i);
       byte[] before = changedValues.get(i);

@@ -28,11 +28,14 @@ public final class Levels {
   /** Release 0.6. All of its features share this level. */
   public static final int V0_6 = 7;
 
+  /** Release 0.7. All of its features share this level. */
+  public static final int V0_7 = 8;
+
   /**
    * The highest level that this version supports. A feature check must use the level that
    * introduced the feature, never this constant.
    */
-  public static final int NEWEST = V0_6;
+  public static final int NEWEST = V0_7;
 
   private Levels() {}
 

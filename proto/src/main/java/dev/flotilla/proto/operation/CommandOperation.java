@@ -246,7 +246,12 @@ public enum CommandOperation implements Operation<Command> {
    * Advances the replicated clock, by which keys expire. Clients send a tick as a probe, because it
    * changes no key and proves that the group accepts writes.
    */
-  TICK("probe", Levels.V0_1, /* singleKey= */ false),
+  TICK("probe", Levels.V0_1, /* singleKey= */ false) {
+    @Override
+    public int level(Command command) {
+      return command.getTick().getPacedSweep() ? Levels.V0_7 : super.level(command);
+    }
+  },
 
   /** Sets the slots that the group owns. */
   ASSIGN_SLOTS("assign_slots", Levels.V0_1, /* singleKey= */ false),

@@ -55,6 +55,14 @@ final class ContinuedBackupIT {
     restoreAndPrune(old);
   }
 
+  @Test
+  void aTargetOfRelease06IsContinuedRestoredAndPrunedBeforeAndAfterFinalizing() throws Exception {
+    Release old = Release.ofFormat7();
+    continueAndFinalize(old);
+    assertRestoresNothingNew(old);
+    restoreAndPrune(old);
+  }
+
   private void continueAndFinalize(Release old) throws Exception {
     cluster = oneNode("cluster", old).processes();
     cluster.startAndAwait(cluster::awaitHealthy);
@@ -156,7 +164,7 @@ final class ContinuedBackupIT {
       CommandRun run = new CommandRun();
       assertThat(run.run(words("restore TARGET --open --timeout 2m -c " + empty.file())))
           .isEqualTo(ExitCode.BAD_CONFIGURATION);
-      assertThat(run.err()).contains("Nothing was changed", "level 7");
+      assertThat(run.err()).contains("Nothing was changed", "level 8");
     }
   }
 
@@ -167,7 +175,7 @@ final class ContinuedBackupIT {
       Release.Ran ran =
           old.run(words("restore TARGET --to latest --open --timeout 2m -c " + empty.file()));
       assertThat(ran.exitCode()).as(ran.output()).isNotZero();
-      assertThat(ran.output()).contains("level 7");
+      assertThat(ran.output()).contains("level 8");
     }
   }
 

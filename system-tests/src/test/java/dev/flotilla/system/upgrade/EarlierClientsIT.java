@@ -87,6 +87,8 @@ final class EarlierClientsIT {
 
   @ParameterizedTest
   @CsvSource({
+    "0.6, direct",
+    "0.6, balancer",
     "0.5, direct",
     "0.5, balancer",
     "0.4, direct",
@@ -190,6 +192,7 @@ final class EarlierClientsIT {
       case "0.2" -> Release.ofFormat3();
       case "0.3" -> Release.ofFormat4();
       case "0.4" -> Release.ofFormat5();
+      case "0.6" -> Release.ofFormat7();
       case "0.5" -> Release.ofFormat6();
       default -> throw new IllegalArgumentException(version);
     };

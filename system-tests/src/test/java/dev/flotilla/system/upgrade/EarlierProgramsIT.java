@@ -39,7 +39,8 @@ final class EarlierProgramsIT {
         "format-3-killed",
         "format-4-killed",
         "format-5-killed",
-        "format-6-killed"
+        "format-6-killed",
+        "format-7-killed"
       })
   void upMigratesAndFinalizesADirectoryByItself(String name) throws Exception {
     assertRefusedAfterUp(RecordedData.unpack(name, temp));
@@ -51,7 +52,7 @@ final class EarlierProgramsIT {
     Files.writeString(
         data.resolve("flotilla.yaml"), "bootstrap: true\n", StandardOpenOption.APPEND);
     startAndStop(up(data));
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 7 ");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 8 ");
   }
 
   @Test
@@ -83,7 +84,7 @@ final class EarlierProgramsIT {
   private void assertRefusedAfterUp(Path data) throws Exception {
     String[] up = up(data);
     startAndStop(up);
-    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 7 ");
+    assertThat(data.resolve("n1/IDENTITY")).content().startsWith("flotilla-node 8 ");
 
     var before = RecordedData.checksums(data);
     for (Release earlier : Release.allEarlier()) {

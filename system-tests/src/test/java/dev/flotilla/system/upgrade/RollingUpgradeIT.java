@@ -38,6 +38,11 @@ final class RollingUpgradeIT {
   private RedisCollections collections;
 
   @Test
+  void fromRelease06ForwardBackForwardAndFinalize() throws Exception {
+    upgradeUnderRedisClients(Release.ofFormat7(), "0.6", "7");
+  }
+
+  @Test
   void fromRelease05ForwardBackForwardAndFinalize() throws Exception {
     upgradeUnderRedisClients(Release.ofFormat6(), "0.5", "6");
   }
@@ -400,8 +405,8 @@ final class RollingUpgradeIT {
         Stream.concat(Stream.of("upgrade", "finalize"), Stream.of(options)).toArray(String[]::new);
     assertThat(cluster.run(0, command)).contains("Finalized");
     assertThat(cluster.run(0, command)).contains("already");
-    cluster.assertRunning("7");
-    assertThat(cluster.report().path("level").asInt()).isEqualTo(7);
+    cluster.assertRunning("8");
+    assertThat(cluster.report().path("level").asInt()).isEqualTo(8);
     cluster.assertLoadGoesOn();
   }
 

@@ -150,7 +150,7 @@ final class StoredBackupTest {
     try (InJvmCluster _ = builder.inThisJvm()) {
       assertThat(json("restore", target, "-c", file).at("/groups/0/keys").asInt())
           .isGreaterThan(30);
-      assertThat(json("upgrade", "-c", file).path("level").asInt()).isEqualTo(7);
+      assertThat(json("upgrade", "-c", file).path("level").asInt()).isEqualTo(8);
 
       JsonNode created = json("backup", "create", target, "-c", file);
       assertThat(json("backup", "list", target).path("generations")).hasSize(2);
