@@ -32,11 +32,19 @@ public final class ReadPool {
   /** On busy cores, a few reads in a hundred are slow because their thread was preempted. */
   private static final double MIN_SLOW_FRACTION = 0.1;
 
+  /**
+   * How many reads the pool stays needed after the reads were last slow. Without this hysteresis, a
+   * load that mostly hits the cache would turn it off again and again.
+   */
+  static final int HOLD_READS = 4096;
+
   private final Executor threads;
   private final LongSupplier nanoTime;
 
   /** Concurrent updates may be lost, which an estimate can afford. */
   private volatile double slowFraction;
+
+  private volatile int readsLeft;
 
   /**
    * Creates a pool.
@@ -49,7 +57,7 @@ public final class ReadPool {
   }
 
   public boolean isNeeded() {
-    return slowFraction > MIN_SLOW_FRACTION;
+    return readsLeft > 0;
   }
 
   /** Reads a record on the calling thread. */
@@ -99,6 +107,12 @@ public final class ReadPool {
       // slow.
       if (sample > 0 || before > WEIGHT / 2) {
         slowFraction = before + WEIGHT * (sample - before);
+      }
+      int left = readsLeft;
+      if (slowFraction > MIN_SLOW_FRACTION) {
+        readsLeft = HOLD_READS;
+      } else if (left > 0) {
+        readsLeft = left - 1;
       }
     }
   }

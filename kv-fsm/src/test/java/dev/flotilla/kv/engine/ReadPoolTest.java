@@ -9,6 +9,7 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
@@ -77,6 +78,8 @@ final class ReadPoolTest {
 
       time[1] = ReadPool.SLOW_NANOS;
       assertThat(pool.warm(engine, KEYS)).isDone();
+      assertThat(pool.isNeeded()).as("after a short run of cache hits").isTrue();
+      assertThat(pool.warm(engine, Collections.nCopies(ReadPool.HOLD_READS, bytes("a")))).isDone();
       assertThat(pool.isNeeded()).isFalse();
     }
   }
