@@ -173,10 +173,10 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     checkUsable();
     return engine()
         .prefetch(() ->
-            state()
-                .summaries()
-                .withoutSummary(
-                    isRollCall ? LikelyReads.ofRollCall(query) : LikelyReads.ofQuery(query)));
+            // A roll call omits large values, but an ordinary query reads them.
+            isRollCall
+                ? state().summaries().withoutSummary(LikelyReads.ofRollCall(query))
+                : LikelyReads.ofQuery(query));
   }
 
   @Override

@@ -33,6 +33,10 @@ public final class MaintenanceRuns {
   /** Without clients, an expiry runs at full speed, although clients have waited before. */
   public static void expiryAlone(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
+    List<ByteString> keys = cluster.keys("busy:", BYSTANDER_KEYS, ALL_GROUPS);
+    SplittableRandom random = new SplittableRandom(seed);
+    cluster.startClients(2_000, cluster.now() + 400 * MILLI, () -> put(any(keys, random), 0));
+    cluster.runFor(1_000 * MILLI);
     loadExpiringKeys(cluster, 12_000, ALL_GROUPS);
     requireAtMost("the expiry's duration", awaitExpiry(cluster), 800);
   }
@@ -68,21 +72,26 @@ public final class MaintenanceRuns {
     long dueNanos = loadExpiringKeys(cluster, 1_280, group -> group == 1);
     SplittableRandom random = new SplittableRandom(seed);
     long[] replies = cluster.startClients(100, Long.MAX_VALUE, () -> get(any(keys, random)));
-    awaitExpiry(cluster);
+    requireAtMost("the expiry's duration", awaitExpiry(cluster), 12_000);
     requireAtMost(
         "the time per hundred replies", 100 * (cluster.now() - dueNanos) / replies[0], 30);
   }
 
   public static void readsOnSlowDisk(long seed) {
-    onSlowDisk(seed, BystanderCluster::get);
+    onSlowDisk(seed, BystanderCluster::get, 15, 3);
   }
 
+  /** An entry that is committed before its records have arrived still holds up its group. */
   public static void writesOnSlowDisk(long seed) {
-    onSlowDisk(seed, key -> put(key, 0));
+    onSlowDisk(seed, key -> put(key, 0), 100, 25);
   }
 
   /** Clients use random keys, most of which no cache has, while the bystander reads its own. */
-  private static void onSlowDisk(long seed, Function<ByteString, KvRequest> request) {
+  private static void onSlowDisk(
+      long seed,
+      Function<ByteString, KvRequest> request,
+      long millisPerHundred,
+      long medianMillis) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> SLOW_DISK);
     List<ByteString> keys = cluster.keys("page:", 1 << 15, ALL_GROUPS);
     List<ByteString> own = cluster.keys("mine:", BYSTANDER_KEYS, ALL_GROUPS);
@@ -93,8 +102,9 @@ public final class MaintenanceRuns {
             32, cluster.now() + 1_000 * MILLI, () -> request.apply(any(keys, random)));
     cluster.startBystander(() -> get(any(own, random)));
     cluster.runFor(1_000 * MILLI);
-    requireAtMost("the time per hundred replies", 100 * 1_000 * MILLI / replies[0], 40);
-    requireAtMost("the bystander's median", cluster.stopBystander(50), 5);
+    requireAtMost(
+        "the time per hundred replies", 100 * 1_000 * MILLI / replies[0], millisPerHundred);
+    requireAtMost("the bystander's median", cluster.stopBystander(50), medianMillis);
   }
 
   private static Supplier<KvRequest> bystander(
@@ -127,14 +137,6 @@ public final class MaintenanceRuns {
   }
 
   private static void requireAtMost(String what, long nanos, long limitMillis) {
-    if (limitMillis != 30_000)
-      System.out.println(
-          "DBG "
-              + Thread.currentThread().getStackTrace()[2].getMethodName()
-              + " "
-              + what
-              + " "
-              + nanos / 1e6);
     if (nanos > limitMillis * MILLI) {
       throw new Violation(
           "clients do not notice maintenance",

@@ -148,8 +148,8 @@ final class RocksDatabase implements AutoCloseable {
     }
   }
 
-  WriteOptions nextWriteOptions() {
-    return log.takesNextWrite() ? logged : unlogged;
+  WriteOptions nextWriteOptions(boolean mayLog) {
+    return log.takesNextWrite(mayLog) ? logged : unlogged;
   }
 
   void flush() throws RocksDBException {
@@ -238,7 +238,7 @@ final class RocksDatabase implements AutoCloseable {
         .setHardPendingCompactionBytesLimit(MAX_PENDING_COMPACTION_BYTES)
         // Only one thread writes.
         .setAllowConcurrentMemtableWrite(false)
-        // A close must behave like a crash: only flush() makes writes durable.
+        // A close must behave like a crash of the process.
         .setAvoidFlushDuringShutdown(true)
         // RocksDB would reserve a memtable's size on the disk for each of its log files.
         .setAllowFAllocate(false)

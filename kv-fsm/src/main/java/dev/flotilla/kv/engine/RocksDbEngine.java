@@ -12,6 +12,7 @@ import java.nio.file.StandardCopyOption;
 import java.util.Arrays;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
+import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.PerfContext;
@@ -50,6 +51,7 @@ public final class RocksDbEngine implements KvEngine {
   private final Path root;
   private final String directory;
   private final RocksDbResources resources;
+  private final BooleanSupplier mayLog;
   private final EngineDirectory generations;
   private final int staggerIndex;
   private volatile RocksDatabase database;
@@ -71,6 +73,10 @@ public final class RocksDbEngine implements KvEngine {
     this(root, directory, resources, 0);
   }
 
+  public RocksDbEngine(Path root, String directory, RocksDbResources resources, int staggerIndex) {
+    this(root, directory, resources, staggerIndex, () -> true);
+  }
+
   /**
    * Opens the store in a directory, or creates an empty store.
    *
@@ -78,8 +84,16 @@ public final class RocksDbEngine implements KvEngine {
    * @param directory the store's directory, relative to {@code root}
    * @param staggerIndex a number from 0 to 4. Replicas of a group with different numbers compact at
    *     different times
+   * @param mayLog whether the {@link RocksDbLog} may be written. It must not while an earlier
+   *     release can still open the store, because that one would trust the log after a power cut
    */
-  public RocksDbEngine(Path root, String directory, RocksDbResources resources, int staggerIndex) {
+  public RocksDbEngine(
+      Path root,
+      String directory,
+      RocksDbResources resources,
+      int staggerIndex,
+      BooleanSupplier mayLog) {
+    this.mayLog = mayLog;
     this.staggerIndex = staggerIndex;
     this.root = root;
     this.directory = directory;
@@ -219,7 +233,7 @@ public final class RocksDbEngine implements KvEngine {
     // A new batch for each call, because a batch never shrinks its buffer.
     try (WriteBatch target = new WriteBatch()) {
       writes.replay((key, value) -> add(target, key, value));
-      writeWhenPossible(target, database.nextWriteOptions());
+      writeWhenPossible(target, database.nextWriteOptions(mayLog.getAsBoolean()));
       writeCount.incrementAndGet();
       // The reclaimer estimates garbage to schedule compactions. newBytes() is the size of the
       // records that are known to overwrite nothing, and so create no garbage.

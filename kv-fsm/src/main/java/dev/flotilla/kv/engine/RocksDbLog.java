@@ -50,7 +50,8 @@ final class RocksDbLog {
         files.stream()
             .filter(file -> name(file).matches("[0-9]{1,18}\\.log"))
             .sorted(Comparator.comparingLong(RocksDbLog::number))
-            .skip(isSameBoot ? 1 : 0)
+            // Recovery writes the log's records to a table, which would fail on a full disk.
+            .skip(isSameBoot && hasRoom() ? 1 : 0)
             .toList();
     // The newest first, so that an interrupted deletion leaves no gap either.
     for (Path log : logs.reversed()) {
@@ -82,11 +83,14 @@ final class RocksDbLog {
   }
 
   /** Returns whether the next batch goes to the log. */
-  boolean takesNextWrite() {
-    boolean takes =
-        isComplete && bootId != null && directory.toFile().getUsableSpace() > MIN_FREE_BYTES;
+  boolean takesNextWrite(boolean mayLog) {
+    boolean takes = mayLog && isComplete && bootId != null && hasRoom();
     isComplete = takes;
     return takes;
+  }
+
+  private boolean hasRoom() {
+    return directory.toFile().getUsableSpace() > MIN_FREE_BYTES;
   }
 
   /** Must not be concurrent with a write. */

@@ -8,6 +8,7 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Iterator;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -69,6 +70,18 @@ final class RocksDbLogTest {
     assertThat(recoveredWrites("first")).isEqualTo(WRITES);
   }
 
+  @Test
+  void aWriteThatMayNotBeLoggedKeepsLaterOnesOutOfTheLog() {
+    Iterator<Boolean> mayLog = List.of(false, true).iterator();
+    try (RocksDbResources resources = resources("first");
+        KvEngine engine = new RocksDbEngine(root, "state", resources, 0, mayLog::next)) {
+      for (int i = WRITES + 1; i <= WRITES + 2; i++) {
+        engine.write(new KvBatch().put(bytes("count"), bytes("" + i)));
+      }
+    }
+    assertThat(recoveredWrites("first")).isEqualTo(WRITES);
+  }
+
   @ParameterizedTest
   @NullSource
   @ValueSource(strings = "second")
@@ -99,12 +112,12 @@ final class RocksDbLogTest {
   void afterAWriteHasBypassedTheLogAllDoUntilAFlush() throws IOException {
     Path directory = root.resolve("other");
     RocksDbLog log = new RocksDbLog(directory, "first");
-    boolean withoutRoom = log.takesNextWrite(); // a missing directory has no usable space
+    boolean withoutRoom = log.takesNextWrite(true); // a missing directory has no usable space
     Files.createDirectory(directory);
-    boolean withRoomAgain = log.takesNextWrite();
+    boolean withRoomAgain = log.takesNextWrite(true);
     log.onFlushed();
 
-    assertThat(List.of(withoutRoom, withRoomAgain, log.takesNextWrite()))
+    assertThat(List.of(withoutRoom, withRoomAgain, log.takesNextWrite(true)))
         .containsExactly(false, false, true);
   }
 }

@@ -4,8 +4,8 @@ import java.util.Locale;
 
 /**
  * A kind of background work: work that a node does unasked or in bulk, in short steps that its
- * {@link NodeBudget} paces. Whatever blocks or releases a key is never background work, because
- * clients wait for it.
+ * {@link NodeBudget} paces. Freezing slots and releasing locks are never background work, because
+ * other clients wait for them.
  */
 public enum BackgroundKind {
   /** Removing expired keys, deleted collections and old history, and counting a new quota. */

@@ -47,11 +47,17 @@ public final class NodeBudget {
    */
   private static final double SENT_BYTES_PER_SECOND = 128 << 20;
 
+  /** A kind that was held back for so long has a debt of 1. */
+  private static final long FULL_DEBT_NANOS = 600_000_000_000L;
+
   private static final class Work {
     long nextStepNanos;
     long averageStepNanos;
     long waitedNanos;
     double debt;
+
+    /** The time for which steps were held back, less the time in which none was waiting. */
+    long backlogNanos;
   }
 
   private final LongSupplier nanoTime;
@@ -71,6 +77,17 @@ public final class NodeBudget {
       work.nextStepNanos = nanoTime.getAsLong();
       works.put(kind, work);
     }
+  }
+
+  /**
+   * Creates a scheduler.
+   *
+   * @deprecated the number of requests is ignored; use {@link #NodeBudget(LongSupplier)}
+   */
+  @Deprecated
+  @SuppressWarnings("InlineMeSuggester")
+  public NodeBudget(LongSupplier nanoTime, LongSupplier requests) {
+    this(nanoTime);
   }
 
   /** Sets the least share. A value of 100 disables pacing. */
@@ -124,13 +141,18 @@ public final class NodeBudget {
    * Steps begin in the order of their reservations, so the groups of a node take turns.
    *
    * @param votersShare the least share among the other nodes that will apply the step
+   * @param debt what the caller knows of the urgency. Being held back for long adds debt too
    */
   public synchronized long reserveStep(BackgroundKind kind, double votersShare, double debt) {
     Work work = work(kind);
-    work.debt = debt;
-    double least = Math.max(floor, Math.max(kind.leastShare, debt * FULL_DEBT_SHARE));
+    long idleNanos = Math.max(0, nanoTime.getAsLong() - work.nextStepNanos);
+    long backlogNanos = idleNanos < MAX_WAIT_NANOS ? Math.max(0, work.backlogNanos - idleNanos) : 0;
+    work.debt = Math.max(debt, (double) backlogNanos / FULL_DEBT_NANOS);
+    double least = Math.max(floor, Math.max(kind.leastShare, work.debt * FULL_DEBT_SHARE));
     long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
-    return reserve(work, cost, Math.max(least, Math.min(share(), votersShare)));
+    long waitNanos = reserve(work, cost, Math.max(least, Math.min(share(), votersShare)));
+    work.backlogNanos = Math.min(FULL_DEBT_NANOS, backlogNanos + waitNanos);
+    return waitNanos;
   }
 
   /** Charges a step of a file copy, and returns how many nanoseconds the next should wait. */

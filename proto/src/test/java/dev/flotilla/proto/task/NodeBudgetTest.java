@@ -47,6 +47,21 @@ class NodeBudgetTest {
   }
 
   @Test
+  void workThatIsHeldBackForLongGainsDebtUntilItEnds() {
+    BackgroundKind kind = BackgroundKind.FIELD_EXPIRY;
+    for (long end = now + 700_000 * MILLI; now < end; ) {
+      long waitNanos = budget.reserveStep(kind, /* votersShare= */ 0.1, /* debt= */ 0);
+      now += waitNanos;
+    }
+    assertThat(budget.debt(kind)).isEqualTo(1);
+    assertThat(budget.reserveStep(kind, 0.1, 0)).isEqualTo(10 * MILLI);
+
+    now += 2 * NodeBudget.MAX_WAIT_NANOS;
+    assertThat(budget.reserveStep(kind, 0.1, 0)).isZero();
+    assertThat(budget.reserveStep(kind, 0.1, 0)).isEqualTo(50 * MILLI);
+  }
+
+  @Test
   void manyPromptRequestsAndRareLateOnesTakeNothing() {
     interval(10_000, 100);
     interval(0, 1);

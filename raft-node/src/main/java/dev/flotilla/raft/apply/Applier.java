@@ -77,7 +77,7 @@ public final class Applier implements ApplyExecutor, ApplyExecutor.Worker {
     this.listener = listener;
     this.metrics = metrics;
     this.handles = handles;
-    this.times = new ApplyTimes(budget, metrics.clientDelay);
+    this.times = new ApplyTimes(budget, metrics.clientDelay, new StepCosts());
     this.queries =
         new QueryRunner(
             clock,

@@ -11,7 +11,7 @@ import java.util.List;
  * Reports to the node's {@link NodeBudget} how long clients have waited and what background steps
  * have cost. Requests travel in batches, and the first of a batch stands for all.
  */
-record ApplyTimes(NodeBudget budget, DurationStat clientDelay) {
+record ApplyTimes(NodeBudget budget, DurationStat clientDelay, StepCosts costs) {
   void onDequeued(ClientCall call, long nowNanos) {
     if (call.background() == null && !call.isInternal()) {
       long delayNanos = call.onDequeued(nowNanos, Long.MIN_VALUE);
@@ -34,14 +34,19 @@ record ApplyTimes(NodeBudget budget, DurationStat clientDelay) {
                 && step.index() <= handle.machine.applied().index()
             ? step.kind()
             : null;
+    int clientCommands = 0;
     for (Proposal proposal : proposals) {
       onDequeued(proposal.calls().getFirst(), startedNanos);
       for (ClientCall call : proposal.calls()) {
         background = call.background() == null ? background : call.background();
+        clientCommands += call.background() == null ? 1 : 0;
       }
     }
-    if (background != null) {
-      budget.recordStep(background, endedNanos - startedNanos);
+    long nanos = endedNanos - startedNanos;
+    if (background == null) {
+      costs.onCommandsAlone(nanos, clientCommands);
+    } else {
+      budget.recordStep(background, costs.ofStepAmong(nanos, clientCommands));
     }
   }
 }

@@ -161,7 +161,9 @@ final class ClientRequests {
 
   /** Returns the nanoseconds until a background step may be proposed. */
   long reserveStep(BackgroundKind kind, double debt) {
-    return context.budget.reserveStep(kind, context.leastBackgroundShare(voters.get()), debt);
+    // Background work mostly deletes, so it is urgent while the disk is filling up.
+    double urgency = context.disk.isLow(context.nowNanos) ? 1 : debt;
+    return context.budget.reserveStep(kind, context.leastBackgroundShare(voters.get()), urgency);
   }
 
   /** Admits the background steps whose time has come, and returns whether there were any. */

@@ -41,10 +41,7 @@ public final class ScheduledCommands {
 
   private long reserve(byte[] command, double debt) {
     BackgroundKind kind = kindOf(command);
-    // Scheduled commands mostly delete, so they are urgent while the disk is filling up.
-    return kind == null
-        ? 0
-        : requests.reserveStep(kind, context.disk.isLow(context.nowNanos) ? 1 : debt);
+    return kind == null ? 0 : requests.reserveStep(kind, debt);
   }
 
   public void proposeIfDue() {

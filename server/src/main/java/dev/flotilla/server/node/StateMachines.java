@@ -11,6 +11,7 @@ import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Settings;
 import dev.flotilla.raft.ReplicaSpec;
 import dev.flotilla.raft.env.NioDisk;
@@ -110,7 +111,12 @@ final class StateMachines {
    */
   private KvEngine engine(ClusterConfig.Group group, String directory, int scannedPrefix) {
     return new WriteBackEngine(
-        new RocksDbEngine(disk.root(), directory, shared.engines(), staggerIndex(group)),
+        new RocksDbEngine(
+            disk.root(),
+            directory,
+            shared.engines(),
+            staggerIndex(group),
+            () -> featureLevel.getAsInt() >= Levels.V0_7),
         shared.flushes(),
         shared.reads(),
         CacheBudget.writeBackBytes(group.kind(), shared.caches().allocate(node, group)),

@@ -19,7 +19,10 @@ final class MaintenanceMutants {
         of("share-never-rises", Focus.EXPIRY_ALONE, "clients that have left still slow work down")
             .edit("NodeBudget", "share + ended * INCREASE_PER_INTERVAL", "share"),
         of("steps-cost-nothing", Focus.EXPIRY_BESIDE_CLIENTS, "a step's duration is not charged")
-            .edit("ApplyTimes", "budget.recordStep(background, endedNanos - startedNanos);", ""),
+            .edit(
+                "ApplyTimes",
+                "budget.recordStep(background, costs.ofStepAmong(nanos, clientCommands));",
+                ""),
         of("slow-voter-ignored", Focus.EXPIRY_WITH_SLOW_VOTER, "a leader paces only by itself")
             .edit("NodeBudget", "Math.min(share(), votersShare)", "share()"),
         of("share-without-floor", Focus.EXPIRY_UNDER_SATURATION, "clients starve the background")

@@ -72,7 +72,7 @@ final class GroupCache {
   private long groupMillis;
   private boolean hasReservations;
 
-  /** The time at which the roll call that reported {@link #groupMillis} was sent. */
+  /** The time at which the newest of the answered roll calls was sent. */
   private long lastSentNanos;
 
   GroupCache(int group, RecordCache cache, CacheEvents events) {
@@ -162,10 +162,12 @@ final class GroupCache {
         events.onGroupInvalidated();
       }
     }
+    // The reply to an earlier roll call may be the later one, if it had to wait for the disk.
+    groupMillis =
+        continues ? Math.max(groupMillis, reply.getGroupMillis()) : reply.getGroupMillis();
     if (!continues || sentNanos - lastSentNanos >= 0) {
       leadership = reply.getLeadership();
       term = reply.getTerm();
-      groupMillis = reply.getGroupMillis();
       lastSentNanos = sentNanos;
       hasReservations = page.getHasClaims();
     }

@@ -185,6 +185,27 @@ class DistantRollCallsTest {
   }
 
   @Test
+  void aLateAnswerBringsItsTimeAlongWithItsRecords() {
+    place(1, 150, 60);
+    scene.write("c", "alive", scene.groupMillis + 60_000);
+    Read cached = scene.read("c");
+    scene.pass(500);
+    assertThat(cached.result).isEqualTo("alive");
+    scene.answering.clear();
+    Read both = scene.read("c", "b");
+    Call first = scene.take(1);
+    Call second = call("a", new ArrayList<>());
+    scene.deliver(second, scene.replyTo(second));
+
+    scene.groupMillis += 60_000;
+    scene.write("b", "written after the expiry");
+    scene.deliver(first, scene.replyTo(first));
+    scene.answerAll();
+
+    assertThat(both.result).isIn("absent written after the expiry", MISSED);
+  }
+
+  @Test
   void anAnswerFromBeforeTheLastJournalCountsForNothing() {
     place(1, 150, 60);
     List<Read> reads = new ArrayList<>();
