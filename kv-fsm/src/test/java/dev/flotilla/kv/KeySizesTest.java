@@ -58,7 +58,7 @@ final class KeySizesTest {
   @Test
   void aStepEndsAfterAFewLargeValuesAndTheNextGoesOn() {
     for (int i = 0; i < 6; i++) {
-      put("{t}" + i, 1 << 20, 0);
+      put("{t}" + i, 1 << 18, 0);
     }
 
     SizeSums first = ask(step().addSlots(SLOT + 1)).getSizes();

@@ -18,6 +18,8 @@ import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import dev.flotilla.proto.task.BackgroundKind;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** Checks the dependency rules of this module. */
@@ -65,8 +67,17 @@ class KvArchitectureTest {
         .that()
         .resideOutsideOfPackage("dev.flotilla.kv.engine")
         .should()
-        .onlyDependOnClassesThat()
-        .resideInAnyPackage(STATE_MACHINE)
+        .onlyDependOnClassesThat(
+            resideInAnyPackage(STATE_MACHINE)
+                .or(belongToAnyOf(BackgroundKind.class, CompletableFuture.class)))
+        .check(CLASSES);
+    // The future of a prefetch is only passed on from the engine to the node.
+    noClasses()
+        .that()
+        .resideOutsideOfPackage("dev.flotilla.kv.engine")
+        .should()
+        .accessClassesThat()
+        .belongToAnyOf(CompletableFuture.class)
         .check(CLASSES);
   }
 

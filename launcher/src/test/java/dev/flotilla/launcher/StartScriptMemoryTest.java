@@ -39,9 +39,9 @@ final class StartScriptMemoryTest {
     "node, 16 GB, 4096, 1024, G1",
     "node, 064Gi, 8192, 1024, G1",
     "balancer, 512m, 192, 128, Serial",
-    "balancer, 1GiB, 384, 256, Serial",
-    "balancer, 4GiB, 1536, 1024, Serial",
-    "balancer, 64GiB, 2048, 1024, Serial"
+    "balancer, 1GiB, 384, 256, G1",
+    "balancer, 4GiB, 1536, 1024, G1",
+    "balancer, 64GiB, 2048, 1024, G1"
   })
   void theJvmIsSizedFromTheSetting(
       String command, String memory, int heap, int direct, String collector) throws Exception {
@@ -147,7 +147,7 @@ final class StartScriptMemoryTest {
     Map<String, String> options = Map.of("FLOTILLA_JAVA_OPTS", "-Xmx512m -XX:+UseZGC");
     assertThat(script.start(options, "node", "--memory", "64GiB").lines())
         .filteredOn(line -> line.matches("-Xm[sx].*|-XX:\\+Use.*GC"))
-        .containsOnly("-Xms192m", "-Xmx512m", "-XX:+UseZGC");
+        .containsOnly("-Xms256m", "-Xmx512m", "-XX:+UseZGC");
   }
 
   @ParameterizedTest

@@ -1,12 +1,14 @@
 package dev.flotilla.raft;
 
 import static com.tngtech.archunit.base.DescribedPredicate.not;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.belongToAnyOf;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
 import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
 import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
 import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
 
+import com.google.protobuf.ByteString;
 import com.tngtech.archunit.base.DescribedPredicate;
 import com.tngtech.archunit.core.domain.JavaAccess;
 import com.tngtech.archunit.core.domain.JavaClass;
@@ -15,6 +17,7 @@ import com.tngtech.archunit.core.importer.ClassFileImporter;
 import com.tngtech.archunit.core.importer.ImportOption;
 import com.tngtech.archunit.library.dependencies.SliceAssignment;
 import com.tngtech.archunit.library.dependencies.SliceIdentifier;
+import dev.flotilla.proto.task.BackgroundKind;
 import org.junit.jupiter.api.Test;
 
 /** Enforces the dependency rules between the packages of this module. */
@@ -224,7 +227,8 @@ final class RaftArchitectureTest {
         .onlyDependOnClassesThat(
             resideInAPackage("dev.flotilla.raft.fsm..")
                 .or(resideInAPackage("java.."))
-                .or(resideInAPackage("org.jspecify..")))
+                .or(resideInAPackage("org.jspecify.."))
+                .or(belongToAnyOf(ByteString.class, BackgroundKind.class)))
         .check(MODULE);
   }
 }

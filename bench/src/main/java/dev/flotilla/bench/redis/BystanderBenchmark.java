@@ -30,8 +30,8 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
 /**
- * The {@code bench/run bystander} command, which measures what a {@link Bystander} feels while its
- * database does maintenance. The systems run one after the other.
+ * The {@code bench/run bystander} command, which measures what a {@link BystanderLoad} feels while
+ * its database does maintenance. The systems run one after the other.
  */
 @Command(
     name = "bystander",
@@ -153,9 +153,11 @@ public final class BystanderBenchmark extends Benchmark {
 
     void measureCommonWork(double warmUpSeconds, Work backup)
         throws IOException, InterruptedException {
-      store(Bystander.KEYS, number -> List.of("SET", Bystander.key(number), Bystander.VALUE));
+      store(
+          BystanderLoad.KEYS,
+          number -> List.of("SET", BystanderLoad.key(number), BystanderLoad.VALUE));
       long startMillis = System.currentTimeMillis();
-      store(keys, number -> List.of("SET", "page:" + number, Bystander.VALUE));
+      store(keys, number -> List.of("SET", "page:" + number, BystanderLoad.VALUE));
       long loadMillis = System.currentTimeMillis() - startMillis;
       try (BulkCommands bulk = new BulkCommands(port)) {
         bulk.sendChunked(
@@ -163,7 +165,7 @@ public final class BystanderBenchmark extends Benchmark {
             keys / 2,
             number -> List.of("" + number * 7_919L % 100_003, "player:" + number));
       }
-      try (Bystander _ = new Bystander(port, WARM_UP_RATE_FACTOR * rate)) {
+      try (BystanderLoad _ = new BystanderLoad(port, WARM_UP_RATE_FACTOR * rate)) {
         Thread.sleep(Timing.duration(warmUpSeconds));
       }
       measure("nothing else", () -> {});
@@ -174,7 +176,8 @@ public final class BystanderBenchmark extends Benchmark {
       long dueMillis = System.currentTimeMillis() + (long) (EXPIRY_LEAD_FACTOR * loadMillis);
       store(
           keys / 2,
-          number -> List.of("SET", "session:" + number, Bystander.VALUE, "PXAT", "" + dueMillis));
+          number ->
+              List.of("SET", "session:" + number, BystanderLoad.VALUE, "PXAT", "" + dueMillis));
       Thread.sleep(Math.max(0, dueMillis - System.currentTimeMillis()));
       measure("a mass expiry", () -> {});
     }
@@ -199,7 +202,7 @@ public final class BystanderBenchmark extends Benchmark {
 
     /** Measures for as long as the work takes, and at least for the time of {@code --seconds}. */
     void measure(String name, Work work) throws IOException, InterruptedException {
-      try (Bystander bystander = new Bystander(port, rate)) {
+      try (BystanderLoad bystander = new BystanderLoad(port, rate)) {
         long startNanos = System.nanoTime();
         work.run();
         Duration took = Duration.ofNanos(System.nanoTime() - startNanos);

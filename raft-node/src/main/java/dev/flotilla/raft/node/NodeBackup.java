@@ -162,8 +162,11 @@ final class NodeBackup implements BackupHandler {
                       .setStateHash(machine.stateHash())
                       .setClockMillis(machine.clockMillis())
                       .build();
-              return CompletableFuture.runAsync(pending.finish(), context.snapshots::submit)
-                  .thenApply(_ -> opened);
+              CompletableFuture<OpenedCheckpoint> turn = new CompletableFuture<>();
+              CompletableFuture<OpenedCheckpoint> finished =
+                  turn.whenComplete((_, _) -> pending.finish().run());
+              context.snapshots.submit(() -> turn.complete(opened));
+              return finished;
             });
     return started.thenCompose(finished -> finished);
   }

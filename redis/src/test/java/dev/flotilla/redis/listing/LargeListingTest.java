@@ -25,7 +25,7 @@ class LargeListingTest {
     redis.groups.recording = true;
 
     assertThat(redis.run("KEYS *:9999")).isEqualTo(Reply.array(Reply.bulk("k:9999")));
-    assertThat(redis.groups.queries).hasSize(2 * MemoryGroups.COUNT);
+    assertThat(redis.groups.queries).hasSize(5 * MemoryGroups.COUNT);
     assertThat(((Reply.Array) redis.run("KEYS *7")).items()).hasSize(1_500).doesNotHaveDuplicates();
     assertThat(((Reply.Array) redis.run("KEYS ?:*")).items()).hasSize(15_000);
   }

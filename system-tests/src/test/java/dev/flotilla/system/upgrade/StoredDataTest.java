@@ -80,7 +80,9 @@ final class StoredDataTest {
         "format-6-killed",
         "format-6-stopped",
         "format-7-killed",
-        "format-7-stopped"
+        "format-7-stopped",
+        "format-8-killed",
+        "format-8-stopped"
       })
   void opensWithItsTypedKeysAndEndsItsTransactions(String name) throws Exception {
     open(name, true);

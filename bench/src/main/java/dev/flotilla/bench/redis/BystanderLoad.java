@@ -16,7 +16,7 @@ import org.HdrHistogram.Recorder;
  * A small application, which reads and writes its own keys at an even rate. Latency counts from the
  * time at which a request was due, which avoids coordinated omission.
  */
-final class Bystander implements AutoCloseable {
+final class BystanderLoad implements AutoCloseable {
   static final int KEYS = 10_000;
   static final String VALUE = "v".repeat(128);
   private static final int CONNECTIONS = 100;
@@ -28,7 +28,7 @@ final class Bystander implements AutoCloseable {
   private final long gapNanos;
   private volatile boolean stopped;
 
-  Bystander(int port, int perSecond) {
+  BystanderLoad(int port, int perSecond) {
     gapNanos = TimeUnit.SECONDS.toNanos(1) / perSecond;
     for (int i = 0; i < CONNECTIONS; i++) {
       int first = i;
