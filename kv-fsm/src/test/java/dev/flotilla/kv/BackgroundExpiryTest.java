@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Tick;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -66,6 +67,27 @@ final class BackgroundExpiryTest {
       wake();
     }
     assertThat(replica.machine.stats().keys()).isEqualTo(2);
+  }
+
+  @Test
+  void atLevel8ADeletedCollectionIsLeftToShortTicks() {
+    level = Levels.V0_7;
+    wake();
+    PartEdit[] parts = TypedSteps.contents(200, "x".repeat(4_096));
+    replica.apply(TxnSteps.txn(TypedSteps.create("large", "root", parts)));
+    wake();
+
+    replica.apply(Commands.delete("large"));
+    int afterDeletion = TypedSteps.storedParts(replica);
+    replica.apply(Commands.put("other", "v"));
+
+    assertThat(TypedSteps.storedParts(replica)).isEqualTo(afterDeletion).isGreaterThan(190);
+    wake();
+    assertThat(afterDeletion - TypedSteps.storedParts(replica)).isBetween(1, 32);
+    for (int tick = 0; tick < 6 && replica.machine.wake().isPresent(); tick++) {
+      wake();
+    }
+    assertThat(TypedSteps.storedParts(replica)).isZero();
   }
 
   @Test

@@ -20,8 +20,8 @@ public final class ReadPool {
   /** A pool that is never needed. */
   public static final ReadPool NONE = new ReadPool(Runnable::run, () -> 0);
 
-  /** A longer read has waited for the disk. */
-  static final long SLOW_NANOS = 150_000;
+  /** A longer read has waited for the disk. One from the page cache can take half as long. */
+  static final long SLOW_NANOS = 300_000;
 
   /** A larger value takes long to read on any disk. */
   private static final int MAX_TIMED_BYTES = 16 << 10;

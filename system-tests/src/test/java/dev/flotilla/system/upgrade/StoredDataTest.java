@@ -118,7 +118,7 @@ final class StoredDataTest {
         // The file names n3, which has left g1 and may be gone for good.
         assertThat(run("members", "meta", "-c", data)).contains("n4").doesNotContain("n3");
       }
-      if (name.matches("format-[67].*")) {
+      if (name.matches("format-[678].*")) {
         assertThat(run("quota", "-c", data)).contains("redis/15/");
         Awaitility.await("the quota is recounted")
             .atMost(PATIENCE)
