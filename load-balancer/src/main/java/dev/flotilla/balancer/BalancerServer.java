@@ -1,5 +1,6 @@
 package dev.flotilla.balancer;
 
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.access.ClusterAccess;
@@ -17,6 +18,7 @@ import dev.flotilla.balancer.http.HttpConnections;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoadMetrics;
+import dev.flotilla.balancer.load.QueueMetrics;
 import dev.flotilla.balancer.operator.OperatorServices;
 import dev.flotilla.balancer.redis.ClassPreloader;
 import dev.flotilla.balancer.redis.RedisHost;
@@ -73,14 +75,17 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.time.InstantSource;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -251,10 +256,19 @@ public final class BalancerServer implements AutoCloseable {
         new AccessControl(
             createAccessSource(options, router, environment, closers),
             createJwtVerifier(options.jwt(), closers));
+    AdmissionQueue queue =
+        new AdmissionQueue(
+            environment.ticker()::nanoTime, environment.timer()::after, router::wanRttNanos);
     AdmissionControl admission =
-        new AdmissionControl(router, options.limits(), access, audit, registry);
+        new AdmissionControl(router, options.limits(), queue, access, audit, registry);
     MemoryPool memory = admission.memory();
     MemoryMetrics.register(memory, network, admission.limitMonitor(), registry);
+    List<Executor> loops = new ArrayList<>();
+    network.loops().forEach(loops::add);
+    IntFunction<String> groupNames =
+        id -> router.layout().group(id).map(GroupView::name).orElse("");
+    new QueueMetrics(queue, loops, environment.ticker()::nanoTime, groupNames)
+        .register(admission.limitMonitor(), registry);
     loadCollector.monitor(admission.limitMonitor().named(options.self().getName()));
     // Each event loop has a separate read cache.
     CacheLoops readCaches =
@@ -279,10 +293,7 @@ public final class BalancerServer implements AutoCloseable {
         .ifPresent(follower -> closers.push(follower::close));
     closers.push(
         // The recorder passes every finished operation to its listeners, such as tracing.
-        BalancerTraces.start(
-            admission.recorder(),
-            options.version(),
-            id -> router.layout().group(id).map(GroupView::name).orElse("")));
+        BalancerTraces.start(admission.recorder(), options.version(), groupNames));
     admission.recorder().addListener(loadCollector);
     // Serves clients' key watches from one shared change feed per group.
     KeyFeeds changeFeeds = new KeyFeeds(router, router, environment, network.nextLoop(), memory);

@@ -9,6 +9,7 @@ import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
+import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.level.Levels;
@@ -34,6 +35,7 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import java.util.function.IntFunction;
 import java.util.function.IntPredicate;
 import java.util.function.Supplier;
@@ -44,19 +46,19 @@ import java.util.stream.IntStream;
  * machines. Node n leads group n. A <i>bystander</i> is a small application that has nothing to do
  * with the other work.
  */
-final class BystanderCluster {
-  static final long MILLI = 1_000_000;
+public final class BystanderCluster {
+  public static final long MILLI = 1_000_000;
   private static final List<Integer> IDS = List.of(1, 2, 3);
   private static final int CACHE_BYTES = 256 << 10;
 
-  final World world;
+  public final World world;
   private final List<Long> latencies = new ArrayList<>();
   private final IntFunction<Costs> costs;
   private boolean isBystanderActive;
 
-  record Costs(long recordNanos, long diskReadNanos) {}
+  public record Costs(long recordNanos, long diskReadNanos) {}
 
-  BystanderCluster(long seed, IntFunction<Costs> costsByNode) {
+  public BystanderCluster(long seed, IntFunction<Costs> costsByNode) {
     costs = costsByNode;
     SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
     IDS.forEach(group -> groups.put(group, new TreeSet<>(IDS)));
@@ -85,6 +87,7 @@ final class BystanderCluster {
             switch (method.getName()) {
               case "withChecks" -> arguments[2];
               case "onReadArrival" -> new RunObserver.ReadArrival(0, 0, 0, 0);
+              case "onRollCall" -> (Consumer<Reply>) _ -> {};
               default -> null;
             };
     return (RunObserver)
@@ -122,7 +125,7 @@ final class BystanderCluster {
             .allMatch(host -> host.stateMachine(group).outOfService().isEmpty());
   }
 
-  long now() {
+  public long now() {
     return world.timeline().nowNanos();
   }
 
@@ -136,7 +139,7 @@ final class BystanderCluster {
   }
 
   /** Returns the number of keys on the replica that has the most, summed over the groups. */
-  long storedKeys() {
+  public long storedKeys() {
     return IDS.stream()
         .mapToLong(group ->
             world.hosts().stream()
@@ -228,13 +231,13 @@ final class BystanderCluster {
     }
   }
 
-  void runFor(long nanos) {
+  public void runFor(long nanos) {
     long until = now() + nanos;
     world.timeline().at(until, () -> {});
     runUntil("the time has passed", () -> now() >= until);
   }
 
-  void runUntil(String goal, BooleanSupplier isReached) {
+  public void runUntil(String goal, BooleanSupplier isReached) {
     long deadline = now() + 60_000 * MILLI;
     while (!isReached.getAsBoolean()) {
       if (!world.timeline().step(deadline)) {

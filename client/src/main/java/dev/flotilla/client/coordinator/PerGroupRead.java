@@ -108,7 +108,7 @@ final class PerGroupRead {
       RetryReason retryReason = answer.retryReason();
       if (retryReason != null) {
         // Count the retry and its reason in the metrics.
-        deadline.recordRejection(answer.group(), retryReason);
+        deadline.recordRejection(answer, retryReason);
         if (retryReason == RetryReason.KEY_LOCKED && isLockWaitOver()) {
           return CompletableFuture.completedFuture(Optional.empty());
         }

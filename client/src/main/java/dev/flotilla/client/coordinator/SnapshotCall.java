@@ -145,7 +145,7 @@ final class SnapshotCall {
   private CompletableFuture<Optional<KvAnswer>> onReadFailure(StepAnswer answer) {
     RetryReason retryReason = answer.retryReason();
     if (retryReason != null) {
-      deadline.recordRejection(answer.group(), retryReason);
+      deadline.recordRejection(answer, retryReason);
       long maxNanos = MAX_LOCK_WAIT_NANOS + Coordinator.ATTEMPT_ROUND_TRIPS * router.wanRttNanos();
       if (retryReason == RetryReason.KEY_LOCKED && router.now() - startNanos >= maxNanos) {
         return fallBackToLocks();

@@ -322,7 +322,7 @@ final class TxnAttempt {
   private Failed recordConflict(StepAnswer refused, RetryReason retryReason) {
     // As with a Lamport clock, observing a ballot advances the coordinator's own.
     coordinator.ballots.observe(refused.result().getLocked().getAttempt().getBallot());
-    deadline.recordRejection(refused.group(), retryReason);
+    deadline.recordRejection(refused, retryReason);
     return plan.blockedFailure(refused, retryReason);
   }
 

@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.RetryReason;
+import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -51,10 +52,13 @@ final class TxnDeadline {
   }
 
   /** Records that a group has rejected a step for a transient reason. */
-  void recordRejection(int group, RetryReason reason) {
-    router.events().retried(group, reason);
+  void recordRejection(StepAnswer rejection, RetryReason reason) {
+    router.events().retried(rejection.group(), reason);
     retryReason = reason;
-    rejectingGroup = group;
+    rejectingGroup = rejection.group();
+    if (reason == RetryReason.KEY_LOCKED) {
+      retryPolicy.onLocked(rejection.result().getLocked().getKey());
+    }
     recordWait(reason.phase());
   }
 

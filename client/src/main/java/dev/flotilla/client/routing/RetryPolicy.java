@@ -1,5 +1,6 @@
 package dev.flotilla.client.routing;
 
+import com.google.protobuf.ByteString;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +36,9 @@ public interface RetryPolicy {
    * @param group the group that was awaited, or 0 if there is no particular one
    */
   default void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {}
+
+  /** Reports that another transaction's lock on this key has rejected a transaction's attempt. */
+  default void onLocked(ByteString key) {}
 
   /** Called for each attempt after the first. */
   default void onRetry() {}

@@ -3,6 +3,7 @@ package dev.flotilla.control.cluster;
 import static dev.flotilla.control.load.NearlyFullLimits.HTTP_CONNECTIONS;
 import static dev.flotilla.control.load.NearlyFullLimits.MEMORY;
 import static dev.flotilla.control.load.NearlyFullLimits.OPERATIONS;
+import static dev.flotilla.control.load.NearlyFullLimits.QUEUE;
 import static dev.flotilla.control.load.NearlyFullLimits.RATIO;
 import static dev.flotilla.control.load.NearlyFullLimits.REDIS_CONNECTIONS;
 import static dev.flotilla.control.load.NearlyFullLimits.WAITING;
@@ -42,6 +43,12 @@ final class NearlyFullFindings {
   private static String cause(NearlyFullLimit limit) {
     String part = "at least " + Math.round(100 * RATIO) + " % of ";
     String caller = limit.getCaller();
+    if (limit.getLimit().equals(QUEUE)) {
+      return "the cluster is overloaded"
+          + (caller.isEmpty() ? "" : ", mostly by " + caller)
+          + ": requests wait for "
+          + (limit.getGroups().isEmpty() ? "the balancer" : limit.getGroups());
+    }
     if (limit.getIsShare()) {
       return caller + " holds " + part + "one caller's limit of " + amount(limit);
     }
@@ -71,6 +78,9 @@ final class NearlyFullFindings {
     String orProxy = limit.getIsShare() ? "list a proxy in balancer.proxies, or " : "or ";
     return switch (limit.getLimit()) {
       case OPERATIONS -> "send fewer at once, or " + SPREAD;
+      case QUEUE ->
+          "send less, or "
+              + (limit.getGroups().isEmpty() ? SPREAD : "add nodes and groups; see flotilla top");
       case WAITING -> "close those that are not needed, or " + SPREAD;
       case HTTP_CONNECTIONS -> "close idle connections, " + orProxy + SPREAD;
       case REDIS_CONNECTIONS ->

@@ -12,6 +12,7 @@ public final class NearlyFullLimits {
   public static final double RATIO = 0.8;
 
   public static final String OPERATIONS = "operations";
+  public static final String QUEUE = "queue";
   public static final String WAITING = "waiting";
   public static final String HTTP_CONNECTIONS = "http_connections";
   public static final String REDIS_CONNECTIONS = "redis_connections";

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.admission;
 
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
@@ -64,6 +65,7 @@ public final class AdmissionControl {
   private final OperationRecorder recorder = new OperationRecorder();
   private final LimitMonitor limitMonitor;
   private final AdmissionLimits limits;
+  private final AdmissionQueue queue;
   private final AccessControl access;
   private final AuditTrail audit;
 
@@ -88,9 +90,11 @@ public final class AdmissionControl {
   public AdmissionControl(
       KvService service,
       AdmissionLimits limits,
+      AdmissionQueue queue,
       AccessControl access,
       AuditTrail audit,
       MeterRegistry registry) {
+    this.queue = queue;
     this.access = access;
     this.audit = audit;
     this.service = service;
@@ -166,6 +170,10 @@ public final class AdmissionControl {
     return Stream.of(Account.REQUESTS, Account.LARGE, Account.RANGES, Account.WATCHES)
         .mapToLong(memory::usedBytes)
         .sum();
+  }
+
+  public AdmissionQueue queue() {
+    return queue;
   }
 
   public MemoryPool memory() {

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.admission;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.balancer.load.OperationRecorder;
@@ -46,7 +47,8 @@ public final class Permit implements AutoCloseable {
 
   private static final int UNTHROTTLED_BYTES = 1 << 20;
 
-  private final AdmissionControl admission;
+  final AdmissionControl admission;
+  private Patience patience = new Patience();
   private final Caller caller;
   private final Holdings holdings = new Holdings();
 
@@ -82,7 +84,7 @@ public final class Permit implements AutoCloseable {
    *     permit is closed
    */
   public synchronized boolean countAs(RequestKind kind) {
-    if (kind == RequestKind.OPERATION) {
+    if (kind == RequestKind.OPERATION || kind == RequestKind.REDIS_COMMANDS) {
       // This count tells throttleBulk whether the balancer is busy, in which case it slows down
       // batches that read large values.
       admission.bulkThrottle.countRequest();
@@ -93,6 +95,10 @@ public final class Permit implements AutoCloseable {
     stopCounting();
     countedKind = kind;
     return true;
+  }
+
+  public Patience patience() {
+    return patience;
   }
 
   /** Stops counting this permit as a request in flight. Reserved memory is kept. */
@@ -110,6 +116,7 @@ public final class Permit implements AutoCloseable {
   public Permit sequentialChild() {
     Permit child = admission.newUncountedPermit(caller);
     child.context = context;
+    child.patience = patience;
     return child;
   }
 
@@ -125,8 +132,7 @@ public final class Permit implements AutoCloseable {
   // ---- memory ----
 
   /**
-   * Counts bytes of the request as they arrive. A request of up to {@code SMALL_BYTES} reserves no
-   * memory.
+   * Counts bytes of the request as they arrive. Its first {@code SMALL_BYTES} reserve no memory.
    *
    * @return false when there is no memory for them
    */
@@ -135,8 +141,16 @@ public final class Permit implements AutoCloseable {
     if (receivedBytes <= AdmissionControl.SMALL_BYTES) {
       return true;
     }
-    long missing = COPIES * receivedBytes - bodyMemory().bytes();
+    long missing = COPIES * (receivedBytes - AdmissionControl.SMALL_BYTES) - bodyMemory().bytes();
     return missing <= 0 || bodyMemory().tryAdd(missing);
+  }
+
+  /** Reserves a whole body while requests are queued. Returns null unless that means waiting. */
+  public @Nullable CompletableFuture<?> reserveBodyInTurn(int bytes) {
+    int large = bytes - AdmissionControl.SMALL_BYTES;
+    return large <= 0 || !admission.queue().hasWaiting() || tryReserve(large)
+        ? null
+        : reserve(large, AdmissionQueue.MAX_WAIT_NANOS);
   }
 
   /**
@@ -250,7 +264,7 @@ public final class Permit implements AutoCloseable {
       Function<CallOptions, CompletableFuture<KvAnswer>> run) {
     TrackedOperation tracked = TrackedOperation.of(this, request, null);
     return refused == null
-        ? tracked.endWith(run.apply(tracked.withTimer(options)))
+        ? tracked.endWith(QueuedCalls.send(this, request, tracked.withTimer(options), run))
         : tracked.refuse(refused);
   }
 
@@ -334,9 +348,7 @@ public final class Permit implements AutoCloseable {
       KvAnswer.Failed refused = i < requests.size() ? authorize(requests.get(i)) : null;
       int from = answers.size();
       if (from < i && (refused != null || i == requests.size())) {
-        admission
-            .service
-            .executeAll(requests.subList(from, i), timedOptions.withSeqOffset(from))
+        QueuedCalls.sendAll(this, requests.subList(from, i), timedOptions.withSeqOffset(from))
             .forEach(answer -> answers.add(tracked.get(answers.size()).endWith(answer)));
       }
       if (refused != null) {

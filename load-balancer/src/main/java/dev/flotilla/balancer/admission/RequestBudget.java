@@ -9,15 +9,15 @@ import java.util.stream.Stream;
 
 /**
  * Limits the number of requests in flight, in total and per caller (a user or an anonymous address,
- * whose counts a {@link Usage} holds). Each request is counted in one of three pools (bulkheads),
- * so that data operations, status queries and long-lived calls cannot starve each other.
- * Thread-safe.
+ * whose counts a {@link Usage} holds). Each request is counted in one of four pools (bulkheads), so
+ * that data operations, status queries and long-lived calls cannot starve each other. Thread-safe.
  */
 final class RequestBudget {
-  static final int POOLS = 3;
+  static final int POOLS = 4;
   private static final int OPERATIONS = 0;
   private static final int QUERIES = 1;
   private static final int WAITING = 2;
+  private static final int REDIS = 3;
 
   private static final int MAX_CALLER_QUERIES = 64;
   private static final int PROBE_RESERVE = 16;
@@ -51,6 +51,7 @@ final class RequestBudget {
   private static Limit limit(RequestKind kind, int maxOperations) {
     return switch (kind) {
       case OPERATION -> Limit.shared(OPERATIONS, maxOperations);
+      case REDIS_COMMANDS -> new Limit(REDIS, Integer.MAX_VALUE, Integer.MAX_VALUE);
       case BATCHED -> Limit.shared(OPERATIONS, maxOperations / 2);
       case QUERY -> new Limit(QUERIES, Integer.MAX_VALUE, MAX_CALLER_QUERIES);
       case PROBE -> new Limit(QUERIES, Integer.MAX_VALUE, MAX_CALLER_QUERIES + PROBE_RESERVE);
@@ -91,7 +92,7 @@ final class RequestBudget {
   }
 
   int operations() {
-    return used.get(OPERATIONS);
+    return used.get(OPERATIONS) + used.get(REDIS);
   }
 
   int waiting() {

@@ -7,6 +7,8 @@ package dev.flotilla.balancer.admission;
 public enum RequestKind {
   /** A request that reads or changes data. */
   OPERATION,
+  /** A Redis connection's unanswered commands. Only the number of connections limits these. */
+  REDIS_COMMANDS,
   /**
    * An operation of a multi-operation request (a batch) that runs while another of its operations
    * does. Batches may use only half of the limit on {@link #OPERATION} requests in flight.

@@ -38,7 +38,7 @@ final class ConditionalWrite {
   private final boolean mayCreateKey;
   private final CallOptions options;
   private final LongSupplier nanoTime;
-  private final long deadlineNanos;
+  private volatile long deadlineNanos;
 
   ConditionalWrite(
       KvCalls calls,
@@ -67,13 +67,18 @@ final class ConditionalWrite {
   private CompletableFuture<KvAnswer> attempt(int number, Condition precondition) {
     long remainingNanos = Math.max(1, deadlineNanos - nanoTime.getAsLong());
     KvRequest.Write write = command.apply(precondition);
-    CallOptions next = options(number, remainingNanos);
+    // Only the first attempt may wait in the admission queue, which a default timeout excludes.
+    boolean hasDefaultTimeout = number == 0 && options.timeoutNanos() == 0;
+    CallOptions next = options(number, hasDefaultTimeout ? 0 : remainingNanos);
     // Operations run through the request's permit from admission control. Later attempts use
     // executeAgain(), so that the load statistics count the write only once.
     return (number == 0
             ? request.permit().execute(write, next)
             : request.permit().executeAgain(write, next))
         .thenCompose(answer -> {
+          if (hasDefaultTimeout) {
+            deadlineNanos += request.permit().patience().queuedNanos();
+          }
           if (answer instanceof KvAnswer.Failed) {
             throw calls.problem(answer);
           }

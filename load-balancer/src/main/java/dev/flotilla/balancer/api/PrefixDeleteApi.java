@@ -42,7 +42,9 @@ final class PrefixDeleteApi {
 
   PrefixDeleteApi(KvCalls calls) {
     this.calls = calls;
-    this.deletes = new RangeDelete(calls.service(), System::nanoTime, KvCalls::schedule);
+    this.deletes =
+        new RangeDelete(calls.service(), System::nanoTime, KvCalls::schedule)
+            .limitedBy(calls.admission().queue()::bulkUnits);
   }
 
   /** Returns the route, which accepts a request body of 0 bytes. */

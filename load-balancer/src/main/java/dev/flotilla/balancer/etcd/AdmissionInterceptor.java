@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.MessageLite;
+import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.access.Privilege;
@@ -183,6 +184,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
   }
 
   public void release(Permit permit) {
+    permit.patience().onClientLeft(Presence.GAVE_UP); // gRPC cannot send and close
     permit.close();
     admission.disconnect(permit.caller());
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.etcd;
 
+import dev.flotilla.balancer.admission.QueuedCalls;
 import dev.flotilla.balancer.lease.LeasePermissions;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -35,6 +36,14 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   private static final Query STATE =
       Query.newBuilder().setState(GetState.newBuilder().setFollowsMoves(true)).build();
 
+  /** Returns this store with its requests passing through the admission queue. */
+  private EtcdStore queued(EtcdCall call) {
+    return new EtcdStore(
+        (request, options) -> QueuedCalls.send(call.permit(), service, request, options),
+        group,
+        identity);
+  }
+
   CompletableFuture<MvccAnswer.Executed> execute(Command command, CallOptions options) {
     if (command.getSerializedSize() > MAX_REQUEST_BYTES) {
       return CompletableFuture.failedFuture(EtcdErrors.requestTooLarge());
@@ -67,7 +76,8 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
                 .setGrantLease(command.getGrantLease().toBuilder().setOwner(call.user()))
                 .build()
             : command;
-    return authorise(withOwner, call).thenCompose(_ -> execute(withOwner, call.options()));
+    return authorise(withOwner, call)
+        .thenCompose(_ -> queued(call).execute(withOwner, call.options()));
   }
 
   CompletableFuture<MvccAnswer.Executed> execute(TxnRequest txn, EtcdCall call) {
@@ -121,7 +131,7 @@ record EtcdStore(MvccService service, int group, EtcdIdentity identity) {
   CompletableFuture<MvccAnswer.Read> read(MvccRequest.Read request, EtcdCall call) {
     KvAnswer.Failed refused = call.permit().authorize(request);
     return refused == null
-        ? read(request, call.options())
+        ? queued(call).read(request, call.options())
         : CompletableFuture.failedFuture(EtcdErrors.ofQuery(refused));
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.balancer.exchange;
 
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.QueuedCalls;
 import dev.flotilla.balancer.admission.TrackedOperation;
 import dev.flotilla.balancer.lease.LeaseCheckingExecutor;
 import dev.flotilla.balancer.load.OperationOutcome;
@@ -156,7 +157,7 @@ record ExchangeKeyspaces(KvService kvService, MvccService service) {
         Query.newBuilder().setRange(sent.getRange()).setPageBytes(large ? 0 : pageBytes).build();
     MvccRequest request = new MvccRequest.Read(group, query, Consistency.LINEARIZABLE, 0, large);
     Function<CallOptions, CompletableFuture<Answer.Builder>> read =
-        remaining -> encode(service.execute(request, remaining));
+        remaining -> encode(QueuedCalls.send(permit, service, request, remaining));
     return runRecorded(
         permit.authorize(request),
         permit.beginOperation(request),

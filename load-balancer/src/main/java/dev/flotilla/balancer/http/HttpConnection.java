@@ -1,10 +1,15 @@
 package dev.flotilla.balancer.http;
 
+import static dev.flotilla.balancer.http.ClientTimeouts.GRACE_NANOS;
+import static dev.flotilla.balancer.http.ClientTimeouts.IDLE_NANOS;
+import static dev.flotilla.balancer.http.ClientTimeouts.NANOS_PER_BYTE;
+
 import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.http.Routes.Route;
-import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.net.Network;
+import io.netty.buffer.ByteBufUtil;
+import io.netty.buffer.Unpooled;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelHandlerContext;
@@ -31,7 +36,6 @@ import java.io.OutputStream;
 import java.util.ArrayDeque;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionException;
 import java.util.concurrent.Future;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
@@ -44,19 +48,9 @@ import org.slf4j.LoggerFactory;
  * Serves one HTTP/1.1 connection, one request at a time. A request is dispatched either directly to
  * a route's handler or to the {@link WebApplication} (Spring); {@code port} holds both for all
  * connections of a listening port. Everything except blocking handlers runs on the event loop.
- *
- * <p>Slow senders and readers are disconnected: after a grace period a request must arrive, and a
- * response must be read, at {@link #MIN_BYTES_PER_SECOND} on average.
  */
 final class HttpConnection extends ChannelInboundHandlerAdapter {
   private static final Logger log = LoggerFactory.getLogger(HttpConnection.class);
-
-  /** The idle timeout, which exceeds the 60 s after which common proxies close connections. */
-  private static final long IDLE_NANOS = TimeUnit.SECONDS.toNanos(75);
-
-  private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(10);
-  private static final long MIN_BYTES_PER_SECOND = 16 << 10;
-  private static final long NANOS_PER_BYTE = TimeUnit.SECONDS.toNanos(1) / MIN_BYTES_PER_SECOND;
 
   /**
    * The rest of a refused request is read up to this size. Otherwise the sender would see a
@@ -292,6 +286,14 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     try {
       RequestSyntax.checkDecoded(part.decoderResult());
+      CompletableFuture<?> reserved = incoming.awaitMemory(part.content().readableBytes());
+      if (reserved != null) {
+        state = State.HANDLING;
+        HttpContent copy =
+            part.replace(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(part.content())));
+        var _ = reserved.thenRunAsync(() -> resumeBody(copy), this::onLoop);
+        return;
+      }
       deadlineNanos += part.content().readableBytes() * NANOS_PER_BYTE;
       incoming.add(part.content());
       if (part instanceof LastHttpContent) {
@@ -310,6 +312,16 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
   }
 
+  private void resumeBody(HttpContent part) {
+    state = State.RECEIVING;
+    deadlineNanos = now() + GRACE_NANOS;
+    if (channel.isActive()) {
+      receiveBody(part);
+    } else {
+      releaseRequest();
+    }
+  }
+
   private void discard(HttpContent part) {
     discardedBytes += part.content().readableBytes();
     if (part instanceof LastHttpContent || discardedBytes > MAX_DISCARDED_BYTES) {
@@ -321,6 +333,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   @Override
   public void userEventTriggered(ChannelHandlerContext context, Object event) {
+    if (event instanceof ChannelInputShutdownEvent && request != null) {
+      request.onClientLeft();
+    }
     if (event instanceof ChannelInputShutdownEvent && endsOnDisconnect) {
       channel.close();
     } else if (event instanceof ChannelInputShutdownEvent) {
@@ -379,18 +394,8 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
   private void onHandled(@Nullable WebResponse response, @Nullable Throwable failure) {
     if (response != null) {
       respond(response);
-      return;
-    }
-    Throwable cause =
-        failure instanceof CompletionException && failure.getCause() != null
-            ? failure.getCause()
-            : failure;
-    if (cause instanceof HttpProblem problem) {
-      refuse(problem);
     } else {
-      log.error("a request failed unexpectedly", cause);
-      // NONE: the response headers name no Raft group, term or revision.
-      refuse(HttpProblem.internal(ResponseMeta.NONE, "an unexpected error happened"));
+      refuse(HttpProblem.of(failure));
     }
   }
 
@@ -524,7 +529,7 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
 
   // ---- timeouts and closing ----
 
-  private long now() {
+  long now() {
     return channel.eventLoop().ticker().nanoTime();
   }
 
@@ -536,7 +541,10 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     if (!channel.isActive()) {
       return;
     }
-    long remainingNanos = streamed == null ? deadlineNanos - now() : remainingNanos(streamed);
+    long remainingNanos =
+        streamed == null
+            ? deadlineNanos - now()
+            : ClientTimeouts.remainingNanos(streamed, port.admission.memory(), now());
     if (state == State.HANDLING) {
       scheduleCheck(GRACE_NANOS);
     } else if (remainingNanos > 0) {
@@ -547,15 +555,6 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     } else {
       channel.close();
     }
-  }
-
-  /** Returns how much longer a streamed body may wait for a client that reads nothing. */
-  private long remainingNanos(ChunkedBody body) {
-    long extraNanos =
-        EventStream.isMemoryShort(port.admission.memory())
-            ? 0
-            : Math.min(body.unsentBytes() * NANOS_PER_BYTE, IDLE_NANOS - GRACE_NANOS);
-    return GRACE_NANOS + extraNanos - body.stalledNanos(now());
   }
 
   /** Closes the connection now if it is idle, otherwise after the response. */
@@ -574,6 +573,9 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
     }
     messages.forEach(ReferenceCountUtil::release);
     messages.clear();
+    if (request != null) {
+      request.onClientLeft();
+    }
     if (streamed != null) {
       streamed.close();
     }

@@ -3,6 +3,9 @@ package dev.flotilla.balancer.http;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.concurrent.CompletionException;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
 import tools.jackson.databind.node.ObjectNode;
 
 /**
@@ -66,6 +69,19 @@ public final class HttpProblem extends RuntimeException {
   public static HttpProblem refused(int status, String code, String detail) {
     return new HttpProblem(
         status, code, OutcomeCode.NOT_APPLIED, /* retryable= */ false, ResponseMeta.NONE, detail);
+  }
+
+  /** Returns the problem that a handler has thrown, or logs its failure as an internal error. */
+  static HttpProblem of(@Nullable Throwable failure) {
+    Throwable cause =
+        failure instanceof CompletionException && failure.getCause() != null
+            ? failure.getCause()
+            : failure;
+    if (cause instanceof HttpProblem problem) {
+      return problem;
+    }
+    LoggerFactory.getLogger(HttpConnection.class).error("a request failed unexpectedly", cause);
+    return internal(ResponseMeta.NONE, "an unexpected error happened");
   }
 
   public static HttpProblem badRequest(String detail) {

@@ -1,6 +1,8 @@
 package dev.flotilla.balancer.http;
 
+import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.access.Privilege;
+import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
@@ -13,6 +15,7 @@ import io.netty.handler.codec.http.HttpRequest;
 import io.netty.handler.codec.http.HttpUtil;
 import io.netty.util.AsciiString;
 import java.util.Arrays;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +38,9 @@ public final class WebRequest {
   private final Permit permit;
   private byte[] body = {};
   private int received;
+  private boolean hasAwaitedMemory;
+  private boolean isComplete;
+  private long completedNanos;
 
   WebRequest(
       HttpConnection connection, IncomingRequest incoming, RequestPolicy policy, Permit permit) {
@@ -115,6 +121,11 @@ public final class WebRequest {
     connection.watchForDisconnect();
   }
 
+  void onClientLeft() {
+    long silentNanos = isComplete ? connection.now() - completedNanos : 0;
+    permit.patience().onClientLeft(Presence.afterClosing(silentNanos));
+  }
+
   // ---- receiving ----
 
   /**
@@ -146,6 +157,18 @@ public final class WebRequest {
 
   private HttpProblem tooLarge() {
     return HttpProblem.tooLarge("the body has more than " + maxBodyBytes + " bytes");
+  }
+
+  /**
+   * Returns null if the next chunk may be {@linkplain #add added} now. While a caller's queued
+   * requests fill its memory, a large body waits in its socket until there is room for all of it.
+   */
+  @Nullable CompletableFuture<?> awaitMemory(int chunkBytes) {
+    if (hasAwaitedMemory || received + chunkBytes <= AdmissionControl.SMALL_BYTES) {
+      return null;
+    }
+    hasAwaitedMemory = true;
+    return head.headers().contains("X-Timeout") ? null : permit.reserveBodyInTurn(contentLength);
   }
 
   /**
@@ -181,6 +204,8 @@ public final class WebRequest {
    * @throws HttpProblem with status 429 if too many are in flight
    */
   void complete() {
+    isComplete = true;
+    completedNanos = connection.now();
     if (!policy.admitted()) {
       // The level is the privilege that the route requires.
       countAs(policy.level() == Privilege.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.net.Listeners;
 import dev.flotilla.net.Network;
 import dev.flotilla.tls.Credentials;
 import dev.flotilla.tls.TlsDetector;
@@ -77,7 +78,8 @@ public final class WebServer implements AutoCloseable {
             .channel(
                 Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
-            .option(ChannelOption.SO_BACKLOG, 1_024)
+            .option(ChannelOption.SO_BACKLOG, Listeners.BACKLOG)
+            .option(ChannelOption.RECVBUF_ALLOCATOR, Listeners.acceptInBatches())
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childHandler(
                 new ChannelInitializer<>() {

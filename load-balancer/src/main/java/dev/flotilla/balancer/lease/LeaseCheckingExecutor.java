@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.lease;
 
 import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.QueuedCalls;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -40,7 +41,11 @@ public record LeaseCheckingExecutor(
     return authorize(new LeasePermissions(permit, this), command)
         .handle((allowed, error) ->
             error == null
-                ? service.execute(new MvccRequest.Execute(group, allowed), remainingOptions.get())
+                ? QueuedCalls.send(
+                    permit,
+                    service,
+                    new MvccRequest.Execute(group, allowed),
+                    remainingOptions.get())
                 : CompletableFuture.completedFuture(refusal(error)))
         .thenCompose(Function.identity());
   }

@@ -46,6 +46,7 @@ public final class LimitMonitor {
     final Kind kind;
     final List<Supplier<LimitUse>> sources = new CopyOnWriteArrayList<>();
     volatile double ratio;
+    volatile Supplier<String> groups = () -> "";
 
     /** The first of the unbroken run of nearly full samples that includes the latest. */
     @Nullable Onset onset;
@@ -80,6 +81,12 @@ public final class LimitMonitor {
           .tag("limit", name)
           .register(registry);
     }
+  }
+
+  /** Adds a limit that may be full because of some groups, whose names it then supplies. */
+  public void add(String name, Kind kind, Supplier<LimitUse> source, Supplier<String> groups) {
+    limits.computeIfAbsent(name, _ -> new Limit(kind)).groups = groups;
+    add(name, kind, source);
   }
 
   /** Sets the name under which the balancer registers, by which findings refer to it. */
@@ -118,6 +125,7 @@ public final class LimitMonitor {
             describe(use)
                 .setLimit(name)
                 .setBalancer(balancer)
+                .setGroups(limit.groups.get())
                 .setSinceMillis(onset.millis)
                 .build());
       }

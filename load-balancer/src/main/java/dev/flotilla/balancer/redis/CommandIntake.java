@@ -33,7 +33,6 @@ final class CommandIntake {
   static final String NO_MEMORY_FOR_REPLY = "the balancer has no memory for the reply";
   private static final Reply VALUE_LIMIT_UNKNOWN =
       Reply.error("TRYAGAIN the balancer has not read the cluster's limit of a value yet");
-  private static final Reply TOO_BUSY = Reply.error("TRYAGAIN too many operations are in flight");
 
   // The limit on a connection's unanswered commands (its window) grows with each small reply, and
   // shrinks with a large one.
@@ -225,10 +224,8 @@ final class CommandIntake {
     if (command != null && awaitsValueLimit(command.spec, decoded.arguments())) {
       return rejectIfTimedOut(VALUE_LIMIT_UNKNOWN, now);
     }
-    if (command != null
-        && countsAsOperation(command.spec)
-        && !quota.countAs(RequestKind.OPERATION)) {
-      return rejectIfTimedOut(TOO_BUSY, now);
+    if (command != null && command.spec.needsCluster() && !connection.isBlocked()) {
+      var _ = quota.countAs(RequestKind.REDIS_COMMANDS);
     }
     reader.consume();
     retriesRead = false;
@@ -269,18 +266,6 @@ final class CommandIntake {
         && (clients.isWithinStartupGrace()
             || args.stream().mapToLong(ByteString::size).sum()
                 > admission.conservativeMaxValueBytes());
-  }
-
-  /**
-   * Returns whether the command counts against the limit of operations in flight. After a transient
-   * error, the session refuses the rest of the client's pipeline, except for subscription changes.
-   * The refused commands never run, so they do not count.
-   */
-  private boolean countsAsOperation(CommandSpec command) {
-    return command.needsCluster()
-        // A blocked connection waits in a command such as BLPOP.
-        && !connection.isBlocked()
-        && (!client.session.isRefusing() || command.sessionHandling().changesSubscriptions());
   }
 
   /**

@@ -35,6 +35,7 @@ final class CommandReader {
 
   private long bufferedBytes;
   private long receivedBytes;
+  long lastInputNanos;
 
   /** False after {@link #clear}, when the rest of a partly received command will never arrive. */
   private boolean expectsMore = true;
@@ -52,7 +53,8 @@ final class CommandReader {
   /**
    * Copies the bytes and releases their buffer, so that a waiting client holds no direct memory.
    */
-  void add(ByteBuf bytes) {
+  void add(ByteBuf bytes, long nowNanos) {
+    lastInputNanos = nowNanos;
     byte[] copy = ByteBufUtil.getBytes(bytes);
     bytes.release();
     receivedBytes += copy.length;

@@ -74,7 +74,8 @@ final class CommandService {
                 workers,
                 host.watches(),
                 clients::redisRelease,
-                host.admission().memory()),
+                host.admission().memory(),
+                host.admission().queue()),
             // The cluster's value size limit, or the lowest possible one until it is known.
             host.admission()::conservativeMaxValueBytes,
             // The limits for large jobs: commands, scripts and MULTIs that are too big for an

@@ -79,6 +79,10 @@ final class ConnectionLoop implements IoLoop {
     this.cache = cacheLoop.cache();
   }
 
+  long nanoTime() {
+    return nanoTime.getAsLong();
+  }
+
   void checkInEventLoop() {
     if (!eventLoop.inEventLoop()) {
       throw new IllegalStateException("a connection is used outside its event loop");

@@ -68,6 +68,8 @@ final class RedisClients {
   private final AtomicInteger closedSinceCheck = new AtomicInteger();
   private volatile boolean stopping;
 
+  private static final int RESERVED_CONNECTIONS = 2_500;
+
   /** The number of open connections per IP address. Guarded by the map's own monitor. */
   private final Map<String, Integer> countByAddress = new HashMap<>();
 
@@ -103,9 +105,14 @@ final class RedisClients {
         counts, maxConnections(), maxPerAddress(), options.sharedPortOptions().proxies());
   }
 
-  /** One address may use only a fraction of the connections, unless it is a configured proxy. */
+  /**
+   * One address must leave connections to the others, unless it is a configured proxy. It may have
+   * most of a large limit, because an overloaded application opens many connections, and its other
+   * clients share its address.
+   */
   private int maxPerAddress() {
-    return Math.max(1, maxConnections() / AdmissionLimits.CALLER_SHARE);
+    int share = Math.max(1, maxConnections() / AdmissionLimits.CALLER_SHARE);
+    return Math.max(share, maxConnections() - RESERVED_CONNECTIONS);
   }
 
   RedisHost host() {

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.ConnectionBuffers;
 import dev.flotilla.balancer.admission.RequestKind;
@@ -95,9 +96,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   private State state = State.OPEN;
   private Input input = Input.NOT_STARTED;
   private Wait wait = Wait.NONE;
-
   private @Nullable CloseReason closeReason;
-
   private boolean isScheduled;
   private long discardedBytes;
 
@@ -203,7 +202,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       }
       return;
     }
-    reader.add(bytes);
+    reader.add(bytes, now());
     if (input == Input.NOT_STARTED) {
       input = Input.RECEIVING;
       if (TlsDetector.isPlainTextOnTlsPort(channel)) {
@@ -246,7 +245,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
 
   private void endInput() {
     input = Input.ENDED;
-    client.session.endInput();
+    client.session.endInput(HangUps.presenceOf(channel, client, reader));
     if (state == State.LINGERING) {
       close(null);
     } else {
@@ -556,7 +555,7 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
       markInputTruncated();
     }
     intake.stop();
-    client.session.endInput();
+    client.session.endInput(Presence.SENT_AND_CLOSED);
   }
 
   /** Closes after sending the replies that are ready. Later commands are never executed. */

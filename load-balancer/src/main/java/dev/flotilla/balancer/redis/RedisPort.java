@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.control.balancers.BalancerMembership;
+import dev.flotilla.net.Listeners;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.PeriodicTask;
 import dev.flotilla.proto.task.Tasks;
@@ -175,7 +176,8 @@ public final class RedisPort implements AutoCloseable {
             .channel(
                 Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
-            .option(ChannelOption.SO_BACKLOG, 1_024)
+            .option(ChannelOption.SO_BACKLOG, Listeners.BACKLOG)
+            .option(ChannelOption.RECVBUF_ALLOCATOR, Listeners.acceptInBatches())
             .handler(new LazyLoadHandler())
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, true)

@@ -7,6 +7,7 @@ const MEMORY = 'memory_';
 
 const TITLES = {
   operations: 'Operations in flight',
+  queue: 'Milliseconds of waiting for a turn',
   waiting: 'Watches and waiting calls',
   http_connections: 'HTTP connections',
   redis_connections: 'Redis connections',
@@ -27,7 +28,8 @@ function row({ limit }) {
     setAttr(root, 'data-warn', nearlyFull ? 'yes' : null);
     setText(figure, `${amount(used)} of ${amount(max)}`);
     setAttr(bar, 'value', Math.min(1, used / max).toFixed(3));
-    setText(note, caller === null ? '' : `${caller} holds ${amount(callerUsed)} of ${amount(callerMax)}`);
+    const share = limit === 'queue' ? 'has the most waiting' : `holds ${amount(callerUsed)} of ${amount(callerMax)}`;
+    setText(note, caller === null ? '' : `${caller} ${share}`);
   }
 
   return { root, update };

@@ -105,6 +105,7 @@ final class JwtVerifierTest {
         new AdmissionControl(
             new NoGroups(),
             TestGates.LIMITS,
+            TestGates.queue(),
             access,
             new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, meters),
             meters);

@@ -88,6 +88,7 @@ final class AuditTrailTest {
     return new AdmissionControl(
         new NoGroups(),
         TestGates.LIMITS,
+        TestGates.queue(),
         new AccessControl(new TestAccess(), null),
         new AuditTrail(options, sink, meters),
         meters);

@@ -1,11 +1,14 @@
 package dev.flotilla.balancer.admission;
 
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.client.routing.request.KvService;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 
 /** Creates {@link AdmissionControl} instances and permits that allow every operation. */
 public final class TestGates {
@@ -13,6 +16,15 @@ public final class TestGates {
       AdmissionLimits.of(4_096, 1 << 20, Duration.ofSeconds(5));
 
   private TestGates() {}
+
+  /** Returns an admission queue on the real clock. */
+  public static AdmissionQueue queue() {
+    return new AdmissionQueue(
+        System::nanoTime,
+        (nanos, task) ->
+            CompletableFuture.delayedExecutor(nanos, TimeUnit.NANOSECONDS).execute(task),
+        () -> 0);
+  }
 
   public static AdmissionControl open(
       KvService service, AdmissionLimits limits, MeterRegistry registry) {
@@ -22,7 +34,8 @@ public final class TestGates {
   private static AdmissionControl gate(
       KvService service, AdmissionLimits limits, AccessSource access, MeterRegistry registry) {
     AuditTrail audit = new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry);
-    return new AdmissionControl(service, limits, new AccessControl(access, null), audit, registry);
+    return new AdmissionControl(
+        service, limits, queue(), new AccessControl(access, null), audit, registry);
   }
 
   public static Permit permit() {

@@ -6,6 +6,7 @@ import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.AdmissionLimits;
 import dev.flotilla.balancer.admission.AuditTrail;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.balancer.http.WebServer;
 import dev.flotilla.balancer.operator.OperatorServices;
@@ -92,6 +93,7 @@ final class TestApi implements AutoCloseable {
         new AdmissionControl(
             kv,
             limits,
+            TestGates.queue(),
             access,
             new AuditTrail(AuditTrail.Options.DEFAULT, audit::add, registry),
             registry);

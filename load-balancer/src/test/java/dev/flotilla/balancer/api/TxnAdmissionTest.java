@@ -9,6 +9,7 @@ import dev.flotilla.balancer.access.TestAccess;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
@@ -42,7 +43,8 @@ final class TxnAdmissionTest {
           new AuditTrail.Options(AuditTrail.Operations.WRITES, false), lines::add, registry);
 
   private final AdmissionControl gate =
-      new AdmissionControl(kv, TestApi.LIMITS, new AccessControl(access, null), audit, registry);
+      new AdmissionControl(
+          kv, TestApi.LIMITS, TestGates.queue(), new AccessControl(access, null), audit, registry);
 
   private Permit permit(String user) {
     Principal principal = access.current().identify(user).orElseThrow();

@@ -64,6 +64,7 @@ final class TestEtcd implements AutoCloseable {
         new AdmissionControl(
             new NoGroups(),
             limits,
+            TestGates.queue(),
             new AccessControl(access, null),
             new AuditTrail(audit, lines, meters),
             meters);

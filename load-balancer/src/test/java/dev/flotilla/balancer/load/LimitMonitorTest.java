@@ -2,14 +2,20 @@ package dev.flotilla.balancer.load;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.admission.AdmissionQueue;
+import dev.flotilla.admission.Demand;
+import dev.flotilla.admission.Presence;
+import dev.flotilla.admission.QueuedTicket;
 import dev.flotilla.balancer.load.LimitMonitor.Kind;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
@@ -67,6 +73,49 @@ final class LimitMonitorTest {
         .singleElement()
         .asString()
         .contains("the limit of 40,000 watches", "the largest known caller is b;");
+  }
+
+  @Test
+  void overloadNamesHeaviestCallerAndWhatItWaitsFor() {
+    long[] now = {0};
+    AdmissionQueue queue = new AdmissionQueue(() -> now[0], (_, _) -> {}, () -> 0);
+    for (int i = 0; i < 1_000; i++) {
+      var _ = queue.startOrQueue(new IdleTicket(i % 10 == 0 ? "10.0.0.7" : "user app"));
+    }
+    List<Runnable> loop = new ArrayList<>();
+    new QueueMetrics(queue, List.<Executor>of(loop::add), () -> now[0], id -> "g" + id)
+        .register(monitor, registry);
+    assertThat(findingsAfter(10)).isEmpty();
+
+    now[0] += TimeUnit.SECONDS.toNanos(1);
+    assertThat(findingsAfter(6))
+        .singleElement()
+        .asString()
+        .startsWith("b1: the cluster is overloaded, mostly by user app: requests wait for g2;");
+    assertThat(registry.get("flotilla_balancer_queue_wait_seconds").gauge().value()).isEqualTo(1);
+
+    loop.getFirst().run(); // this task has waited for a second
+    assertThat(findingsAfter(1))
+        .singleElement()
+        .asString()
+        .contains("requests wait for the balancer; send less, or spread the clients");
+  }
+
+  private static final class IdleTicket extends QueuedTicket {
+    IdleTicket(String caller) {
+      super(Demand.ofKey(2, /* writes= */ true, 0), caller, Long.MAX_VALUE, false);
+    }
+
+    @Override
+    protected Presence presence() {
+      return Presence.WAITING;
+    }
+
+    @Override
+    protected void start(long spentNanos) {}
+
+    @Override
+    protected void refuse(Refusal refusal) {}
   }
 
   @Test

@@ -170,11 +170,10 @@ final class ConnectionEndTest {
    */
   @Test
   void theRestOfARefusedPipelineIsRefusedHoweverLateItArrives() throws Exception {
-    port.maxOperations = 4;
-    RespSocket busy = port.connect().write("get slow\r\n");
-    await(() -> port.gauge("flotilla_balancer_in_flight") == 1);
-    String pipeline = sets(3);
-    int cut = pipeline.length() / 2;
+    port.followsValueLimit = true; // a large value is refused while the limit is unknown
+    String rest = sets(2);
+    String pipeline = RespSocket.command("SET", "large", "x".repeat(2 << 20)) + rest;
+    int cut = pipeline.length() - rest.length() * 3 / 4;
     RespSocket client = port.connect().write(pipeline.substring(0, cut));
     await(() -> {
       port.pass(1);
@@ -184,8 +183,7 @@ final class ConnectionEndTest {
           > 0;
     });
     await(() -> client.socket().getInputStream().available() > 0);
-    port.slow.complete(new KvAnswer.Absent(1, 1));
-    busy.read();
+    port.gate().updateValueLimit(4 << 20);
 
     client.write(pipeline.substring(cut));
 
@@ -197,11 +195,9 @@ final class ConnectionEndTest {
 
   @Test
   void aSubscriptionThatIsRefusedForOverloadGetsNoReply() throws Exception {
-    port.maxOperations = 4;
-    port.connect().write("get slow\r\n");
-    await(() -> port.gauge("flotilla_balancer_in_flight") == 1);
     RespSocket client = port.connect();
-    Future<String> reply = threads.submit(() -> client.call("SUBSCRIBE a"));
+    port.takeMemory();
+    Future<String> reply = threads.submit(() -> client.call("SUBSCRIBE " + "a".repeat(400_000)));
     await(() -> {
       port.pass(1);
       return reply.isDone();

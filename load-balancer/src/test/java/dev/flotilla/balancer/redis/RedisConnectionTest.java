@@ -334,21 +334,13 @@ final class RedisConnectionTest {
   }
 
   @Test
-  void beyondTheOperationsInFlightACommandWaitsAndIsThenRefused() throws Exception {
+  void aSlowCommandKeepsNoOtherConnectionOutWhateverTheLimitOnOperations() throws Exception {
     port.maxOperations = 4;
     RespSocket first = port.connect().write("get slow\r\n");
     await(() -> port.gauge("flotilla_balancer_in_flight") == 1);
-    RespSocket second = port.connect();
-    assertThat(second.call("PING")).isEqualTo("+PONG");
-    Future<String> refused = threads.submit(() -> second.call("GET a"));
-    await(() -> {
-      port.pass(1);
-      return refused.isDone();
-    });
-    assertThat(refused.get()).isEqualTo("-TRYAGAIN too many operations are in flight");
-    second.write("get a\r\n");
+    assertThat(port.connect().call("GET a")).isEqualTo("$-1");
     port.slow.complete(new KvAnswer.Absent(1, 1));
-    assertThat(List.of(first.read(), second.read())).containsExactly("$-1", "$-1");
+    assertThat(first.read()).isEqualTo("$-1");
   }
 
   @Test
@@ -394,20 +386,18 @@ final class RedisConnectionTest {
    */
   @Test
   void anExecThatIsRefusedForOverloadClosesItsConnection() throws Exception {
-    port.maxOperations = 4;
     RespSocket client = port.connect();
     client.call("MULTI");
     assertThat(client.call("SET a 1")).isEqualTo("+QUEUED");
-    await(() -> port.gauge("flotilla_balancer_in_flight") == 0);
-    port.connect().write("get slow\r\n");
-    await(() -> port.gauge("flotilla_balancer_in_flight") == 1);
-    Future<String> refused = threads.submit(() -> client.call("EXEC"));
+    Runnable giveBack = port.takeMemory();
+    // The argument makes the command large enough to wait for memory.
+    Future<String> refused = threads.submit(() -> client.call("EXEC " + "x".repeat(400_000)));
     await(() -> {
       port.pass(1);
       return refused.isDone();
     });
-    assertThat(refused.get()).isEqualTo("-TRYAGAIN too many operations are in flight");
-    port.slow.complete(new KvAnswer.Absent(1, 1));
+    assertThat(refused.get()).isEqualTo("-TRYAGAIN the balancer has no memory for the command");
+    giveBack.run();
     assertThat(client.call("GET a")).isEqualTo(RespSocket.CLOSED);
   }
 

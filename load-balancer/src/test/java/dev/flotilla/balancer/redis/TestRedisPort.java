@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.AccessControl;
 import dev.flotilla.balancer.access.AccessSource;
 import dev.flotilla.balancer.admission.AdmissionControl;
@@ -31,7 +32,9 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.balancers.BalancerMembership;
+import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
@@ -181,6 +184,15 @@ final class TestRedisPort implements AutoCloseable {
     private final Layout layout = super.layout();
   }
 
+  /** Takes all memory for large commands, and returns the action that gives it back. */
+  Runnable takeMemory() throws IOException {
+    MemoryPool pool = gate().memory();
+    List<MemoryPool.Reservation> all =
+        List.of(pool.open(Account.REQUESTS, "127.0.0.1"), pool.open(Account.LARGE));
+    all.forEach(reservation -> reservation.resize(reservation.available()));
+    return () -> all.forEach(MemoryPool.Reservation::close);
+  }
+
   RedisPort port() throws IOException {
     if (port == null) {
       network = new Network(eventLoops);
@@ -198,7 +210,14 @@ final class TestRedisPort implements AutoCloseable {
               MemoryPlan.forHeap(heapBytes),
               Duration.ofSeconds(5));
       Cluster cluster = new Cluster();
-      gate = new AdmissionControl(cluster, limits, access, trail, registry);
+      gate =
+          new AdmissionControl(
+              cluster,
+              limits,
+              new AdmissionQueue(nanos::get, timer::after, () -> 0),
+              access,
+              trail,
+              registry);
       RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));
       // This layout has no groups, so a watch starts immediately and never has an event.
       KeyFeeds feeds =

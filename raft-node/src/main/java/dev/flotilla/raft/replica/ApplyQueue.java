@@ -163,7 +163,12 @@ final class ApplyQueue {
       return 0;
     }
     applied = position;
+    reportProgress();
     return entries;
+  }
+
+  void reportProgress() {
+    requests.backpressure.onProgress(applied.index(), durableCommitIndex);
   }
 
   /** Records the directory of the snapshot that is offered to the core next. */

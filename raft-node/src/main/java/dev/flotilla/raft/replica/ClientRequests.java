@@ -56,6 +56,7 @@ final class ClientRequests {
   private final PendingReads reads = new PendingReads();
 
   private final Supplier<Set<Integer>> voters;
+  final Backpressure backpressure;
 
   private record HeldStep(ClientCall call, long dueNanos) {}
 
@@ -101,6 +102,7 @@ final class ClientRequests {
       LeaderClock leaderClock,
       Supplier<Set<Integer>> voters) {
     this.voters = voters;
+    this.backpressure = new Backpressure(context, handle.group, voters);
     this.context = context;
     this.group = handle.group;
     this.metrics = handle.metrics;
@@ -154,9 +156,17 @@ final class ClientRequests {
     if (waitNanos > 0) {
       heldSteps.add(
           new HeldStep(call, Math.min(context.nowNanos + waitNanos, call.deadlineNanos())));
-    } else {
+    } else if (call.kind() != ClientCall.Kind.COMMAND
+        || call.isInternal()
+        || !mayHoldCommands()
+        || !backpressure.holds(call)) {
       admit(call);
     }
+  }
+
+  /** Otherwise a command is refused, and its client should learn that at once. */
+  private boolean mayHoldCommands() {
+    return leading && hasSpace;
   }
 
   /** Returns the nanoseconds until a background step may be proposed. */
@@ -166,8 +176,13 @@ final class ClientRequests {
     return context.budget.reserveStep(kind, context.leastBackgroundShare(voters.get()), urgency);
   }
 
-  /** Admits the background steps whose time has come, and returns whether there were any. */
-  boolean releaseDueSteps() {
+  /** Admits the held requests whose time has come, and returns whether there were any. */
+  boolean releaseDue() {
+    boolean anyCommand = backpressure.release(mayHoldCommands(), this::admit);
+    return releaseDueSteps() || anyCommand;
+  }
+
+  private boolean releaseDueSteps() {
     return !heldSteps.isEmpty()
         && heldSteps.removeIf(step -> {
           boolean isDue = !leading || context.nowNanos - step.dueNanos >= 0;
@@ -404,7 +419,7 @@ final class ClientRequests {
     for (int i = 0; i < heldSteps.size(); i++) {
       deadline = Math.min(deadline, leading ? heldSteps.get(i).dueNanos : context.nowNanos);
     }
-    return deadline;
+    return Math.min(deadline, backpressure.nextDeadlineNanos());
   }
 
   boolean isIdle() {
@@ -412,7 +427,8 @@ final class ClientRequests {
         && reads.isEmpty()
         && !hasBatched()
         && !isDelaying()
-        && heldSteps.isEmpty();
+        && heldSteps.isEmpty()
+        && backpressure.isEmpty();
   }
 
   /** Fails all pending requests because the replica or the node stops. */
@@ -420,6 +436,8 @@ final class ClientRequests {
     commands.addAll(release());
     heldSteps.forEach(step -> commands.add(step.call));
     heldSteps.clear();
+    var _ = backpressure.release(/* mayHold= */ false, commands::add);
+    context.peers.setLagging(group, false);
     for (List<ClientCall> batched : List.of(commands, queries, leaseQueries)) {
       batched.forEach(call -> refuse(call, error, message));
       batched.clear();

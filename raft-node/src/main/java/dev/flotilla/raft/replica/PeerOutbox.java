@@ -9,7 +9,9 @@ import dev.flotilla.raft.env.Clock;
 import dev.flotilla.raft.env.Transport;
 import dev.flotilla.raft.wire.MessageCodec;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -37,6 +39,7 @@ public final class PeerOutbox {
   private final Map<Integer, Pending> immediate = new TreeMap<>();
   private final Map<Integer, Pending> afterDurable = new TreeMap<>();
   private final Map<Integer, MessageBatch.Builder> pulses = new TreeMap<>();
+  private final Set<Integer> laggingGroups = new TreeSet<>();
 
   private static final class Pending {
     private MessageBatch.Builder batch = MessageBatch.newBuilder();
@@ -71,6 +74,10 @@ public final class PeerOutbox {
     } else {
       immediate.computeIfAbsent(node, peer -> new Pending()).batch.setKeepAlive(true);
     }
+  }
+
+  void setLagging(int group, boolean lags) {
+    var _ = lags ? laggingGroups.add(group) : laggingGroups.remove(group);
   }
 
   boolean isConnected(int node) {
@@ -144,6 +151,7 @@ public final class PeerOutbox {
         .setWallMillis(clock.wallMillis())
         .setUptimeMillis(uptimeMillis())
         .setBackgroundPercent((int) Math.round(100 * budget.share()) % 100)
+        .addAllLaggingGroups(laggingGroups)
         .setDiskLow(disk.isLow(clock.nanoTime()))
         .build();
   }

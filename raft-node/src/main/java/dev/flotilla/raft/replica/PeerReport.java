@@ -1,6 +1,7 @@
 package dev.flotilla.raft.replica;
 
 import dev.flotilla.proto.raft.v1.MessageBatch;
+import java.util.List;
 
 /**
  * The status of the sending node, which is piggybacked on every {@link MessageBatch}.
@@ -9,16 +10,23 @@ import dev.flotilla.proto.raft.v1.MessageBatch;
  * @param keepAlive whether the batch is a keep-alive: idle groups pause their Raft heartbeats, and
  *     rely on this one message per node to know that it is up
  * @param backgroundShare the share of the time that the sender has for background work
+ * @param laggingGroups the groups in which the sender {@linkplain Backpressure lags}
  */
 public record PeerReport(
-    long wallMillis, boolean diskLow, boolean keepAlive, int uptimeMillis, double backgroundShare) {
+    long wallMillis,
+    boolean diskLow,
+    boolean keepAlive,
+    int uptimeMillis,
+    double backgroundShare,
+    List<Integer> laggingGroups) {
   public static final PeerReport NONE =
       new PeerReport(
           /* wallMillis= */ 0,
           /* diskLow= */ false,
           /* keepAlive= */ false,
           /* uptimeMillis= */ 0,
-          /* backgroundShare= */ 1);
+          /* backgroundShare= */ 1,
+          List.of());
 
   /** The cap on the reported uptime, which approximates the JIT warm-up time under load. */
   static final int MAX_UPTIME_MILLIS = 60_000;
@@ -29,7 +37,8 @@ public record PeerReport(
         batch.getDiskLow(),
         batch.getKeepAlive(),
         Math.clamp(batch.getUptimeMillis(), 0, MAX_UPTIME_MILLIS),
-        batch.getBackgroundPercent() <= 0 ? 1 : batch.getBackgroundPercent() / 100.0);
+        batch.getBackgroundPercent() <= 0 ? 1 : batch.getBackgroundPercent() / 100.0,
+        batch.getLaggingGroupsList());
   }
 
   /**

@@ -229,7 +229,7 @@ public final class Replica implements Effects {
       step(new Input.Tick());
     }
     requests.expire();
-    if (requests.releaseDueSteps()) {
+    if (requests.releaseDue()) {
       submitBatched();
     }
     cuts.tick();
@@ -524,6 +524,7 @@ public final class Replica implements Effects {
     }
     applyQueue.submitReads(term);
     applyQueue.countLogMemory();
+    applyQueue.reportProgress();
     cuts.advance();
     stateMachine.notifyLoopOnProgress = draining || applyQueue.isBehind();
   }

@@ -133,6 +133,15 @@ public final class ReplicaContext {
     return least;
   }
 
+  boolean anyPeerLags(int group) {
+    for (PeerReport report : reports.values()) {
+      if (report.laggingGroups().contains(group)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
   PeerReport reportOf(int node) {
     return reports.getOrDefault(node, PeerReport.NONE);
   }

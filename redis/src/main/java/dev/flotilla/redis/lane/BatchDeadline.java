@@ -32,7 +32,7 @@ final class BatchDeadline {
    * because a client such as netcat half-closes its connection right after sending, and should not
    * lose its commands to a redirect or a brief lock.
    */
-  private static final long PERSISTENT_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+  static final long PERSISTENT_FAILURE_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private static final long MIN_BACKOFF_NANOS = TimeUnit.MICROSECONDS.toNanos(500);
 
@@ -44,6 +44,7 @@ final class BatchDeadline {
   private final KvService router;
 
   private long deadlineNanos;
+  private long spentNanos;
   private boolean computeTimeExcluded;
   private int backoffs;
 
@@ -64,11 +65,28 @@ final class BatchDeadline {
     this.deadlineNanos = startNanos + ClusterTimeouts.timeoutNanos(router);
   }
 
+  /** Takes time from the deadline, which the batch has spent waiting for a silent group. */
+  void spend(long nanos) {
+    spentNanos = nanos;
+    deadlineNanos -= nanos;
+    startNanos -= nanos;
+    lastContentionNanos = startNanos;
+    hasFailed = nanos >= PERSISTENT_FAILURE_NANOS;
+  }
+
+  /** Returns the timeout of a commit. */
+  long commitTimeoutNanos() {
+    long latencyNanos = ClusterTimeouts.latencyAllowanceNanos(router);
+    return Math.max(
+        MIN_TIMEOUT_NANOS + latencyNanos, ClusterTimeouts.timeoutNanos(router) - spentNanos);
+  }
+
   BatchDeadline copy() {
     BatchDeadline copy = new BatchDeadline(router, startNanos, timer.copy());
     copy.deadlineNanos = deadlineNanos;
     copy.lastContentionNanos = lastContentionNanos;
     copy.hasFailed = hasFailed;
+    copy.spentNanos = spentNanos;
     return copy;
   }
 

@@ -543,7 +543,7 @@ final class BatchProcessor {
     finish();
   }
 
-  private void failWithTryAgain(RetryCause cause, String reason) {
+  void failWithTryAgain(RetryCause cause, String reason) {
     replyToAll(
         EngineErrors.tryAgain(reason),
         cause == RetryCause.GROUP_DOWN ? CommandOutcome.GROUP_DOWN : CommandOutcome.REFUSED);

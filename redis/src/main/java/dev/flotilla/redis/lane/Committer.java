@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.proto.kv.v1.Command;
@@ -95,8 +96,8 @@ final class Committer {
       }
     }
     // The owner is the id under which the batch has reserved keys.
-    return context.router.execute(
-        plan.transaction(batch.reservations.owner), context.callOptions(batch));
+    CallOptions options = new CallOptions(batch.deadline.commitTimeoutNanos(), null, batch);
+    return context.router.execute(plan.transaction(batch.reservations.owner), options);
   }
 
   /**

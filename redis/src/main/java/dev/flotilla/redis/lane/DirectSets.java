@@ -1,6 +1,9 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Demand;
+import dev.flotilla.admission.Ticket;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.call.GroupCommit;
@@ -40,6 +43,7 @@ public final class DirectSets {
   private record PendingSet(
       Invocation command,
       JobSource source,
+      Ticket ticket,
       Consumer<JobResult> onResult,
       CompletableFuture<KvAnswer> answer) {}
 
@@ -71,7 +75,18 @@ public final class DirectSets {
         || !context.keysInUse.acquireIfFree(command.keys().getFirst())) {
       return false;
     }
-    PendingSet set = new PendingSet(command, source, onResult, new CompletableFuture<>());
+    // A SET that must wait does so in a lane, which keeps the order of its key's commands.
+    ByteString key = command.keys().getFirst();
+    Ticket ticket =
+        context
+            .environment
+            .admission()
+            .tryStart(Demand.ofKey(context.groupOf(key), /* writes= */ true, command.bytes()));
+    if (ticket == null) {
+      context.keysInUse.release(key);
+      return false;
+    }
+    PendingSet set = new PendingSet(command, source, ticket, onResult, new CompletableFuture<>());
     queue.add(set, set.answer);
     return true;
   }
@@ -107,7 +122,8 @@ public final class DirectSets {
         writes.add(new KvRequest.Write(Command.newBuilder().setPut(put)));
       }
       deadline.timer.enter(LatencyPhase.COMMITTING, context.nanoTime());
-      var answers = context.router.executeAll(writes, context.callOptions(this));
+      CallOptions options = new CallOptions(deadline.commitTimeoutNanos(), null, this);
+      var answers = context.router.executeAll(writes, options);
       for (int i = 0; i < sets.size(); i++) {
         int index = i;
         LoopFutures.thenAccept(answers.get(i), link.loop(), answer -> onResponse(index, answer));
@@ -120,6 +136,7 @@ public final class DirectSets {
       unanswered.set(index, null);
       set.answer.complete(answer);
       context.keysInUse.release(key);
+      context.environment.admission().finish(set.ticket, !(answer instanceof Failed));
       if (answer instanceof Failed failed) {
         // A lane takes over the failed SET, and handles the failure like that of its own batches.
         int database = RedisKeys.databaseOf(key);

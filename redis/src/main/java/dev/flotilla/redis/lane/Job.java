@@ -115,6 +115,9 @@ public final class Job {
    */
   boolean isProbe;
 
+  /** Runs whenever the job is found to wait for a long-held lock. */
+  Runnable onLocked = () -> {};
+
   /** Whether the job was queued behind a batch that kept failing. */
   volatile boolean delayed;
 
@@ -187,6 +190,11 @@ public final class Job {
     return this;
   }
 
+  public Job whenLocked(Runnable action) {
+    onLocked = action;
+    return this;
+  }
+
   /**
    * Records that the job has just missed the balancer's read cache, so that its batch skips the
    * lookup.
@@ -246,6 +254,10 @@ public final class Job {
    */
   boolean awaitsOutcome() {
     return (watched != null || mayBlock()) && !source.hasEndedInput();
+  }
+
+  boolean needsCluster() {
+    return watched != null || commands.getFirst().spec().needsCluster();
   }
 
   boolean runsAlone() {

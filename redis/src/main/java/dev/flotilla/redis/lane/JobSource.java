@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Presence;
 
 /**
  * The per-connection state of the lanes, the queues in which jobs (Redis commands or MULTI blocks)
@@ -45,7 +46,13 @@ public final class JobSource {
    */
   public volatile long largeInputBytes;
 
-  private volatile boolean inputEnded;
+  /** The user or address that takes turns with others while the cluster is busy. */
+  public volatile String caller = "";
+
+  /** Whether the connection has had many jobs at once, and has not been idle since. */
+  boolean hasLongPipeline;
+
+  private volatile Presence presence = Presence.WAITING;
   private volatile boolean closed;
 
   public void setTracking(boolean enabled, long originId) {
@@ -54,16 +61,20 @@ public final class JobSource {
   }
 
   /** Records that no further command will arrive, so the client may have disconnected. */
-  public void endInput() {
-    inputEnded = true;
+  public void endInput(Presence how) {
+    presence = hasEndedInput() ? presence : how;
+  }
+
+  Presence presence() {
+    return presence;
   }
 
   public boolean hasEndedInput() {
-    return inputEnded;
+    return presence != Presence.WAITING;
   }
 
   public void close() {
-    inputEnded = true;
+    endInput(Presence.SENT_AND_CLOSED);
     closed = true;
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Demand;
 import dev.flotilla.client.routing.cache.Lookup;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -37,6 +38,9 @@ final class Lane {
      */
     int stalledJobs;
 
+    /** How many of those hold or await a lock on this key, which may last many seconds. */
+    int lockedJobs;
+
     /**
      * A token for the last batch that counted this key, so that each batch counts the key only
      * once.
@@ -45,6 +49,13 @@ final class Lane {
 
     Assignment(ByteString key) {
       this.key = key;
+    }
+
+    /** Returns true at the first call with this token. */
+    boolean countOnceFor(Object batchToken) {
+      boolean isFirst = !batchToken.equals(countedFor);
+      countedFor = batchToken;
+      return isFirst;
     }
   }
 
@@ -75,6 +86,9 @@ final class Lane {
 
   /** The number of batches in flight that have not stalled. */
   int activeBatches;
+
+  /** Those of them that wait in the admission queue. */
+  final List<BatchTicket> queuedBatches = new ArrayList<>(0);
 
   /** The queue length that the next batch waits for, or 0 if the batch is not being delayed. */
   private int lingerQueueSize;
@@ -108,6 +122,7 @@ final class Lane {
     queue.addAll(other.queue);
     other.queue.clear();
     activeBatches += other.activeBatches;
+    queuedBatches.addAll(other.queuedBatches);
     other.mergedInto = this;
     if (other.lastConflictNanos != null) {
       recordConflict(other.lastConflictNanos);
@@ -117,6 +132,15 @@ final class Lane {
 
   void add(Job job) {
     queue.addLast(job);
+    for (int i = 0; i < queuedBatches.size(); i++) {
+      queuedBatches.get(i).onFollowedBy(job);
+    }
+  }
+
+  /** Records that a batch has to wait for admission, ahead of the queued jobs. */
+  void onQueued(BatchTicket batch) {
+    queuedBatches.add(batch);
+    queue.stream().limit(MAX_JOBS).forEach(batch::onFollowedBy);
   }
 
   /** Returns jobs that a batch did not process to the front of the queue. */
@@ -150,8 +174,12 @@ final class Lane {
     lingerQueueSize = 0;
   }
 
-  /** Removes and returns the jobs of the next batch. The list is empty if all jobs must wait. */
-  List<Job> take() {
+  /**
+   * Removes and returns the jobs of the next batch. The list is empty if all jobs must wait.
+   *
+   * @param maxUnits the {@linkplain Demand#units cost} up to which bulk work is added
+   */
+  List<Job> take(int maxUnits) {
     lingerQueueSize = 0;
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), MAX_JOBS));
     long bytes = 0;
@@ -166,8 +194,7 @@ final class Lane {
       }
       bytes += job.bytes;
       for (Assignment key : job.assignments) {
-        keys += batchToken.equals(key.countedFor) ? 0 : 1;
-        key.countedFor = batchToken;
+        keys += key.countOnceFor(batchToken) ? 1 : 0;
       }
       // A probe is a read-only trial run that tests whether a command such as BLPOP would block. A
       // batch of probes reads its keys from the balancer's cache in one lookup, which has a lower
@@ -175,7 +202,12 @@ final class Lane {
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
       // A job runs alone if it is long-running, or if a Raft group has rejected its previous batch
       // and the job at fault must be found.
-      boolean fits = bytes <= MAX_ARGUMENT_BYTES && keys <= maxKeys && !job.runsAlone();
+      boolean isBulk = job.source.hasLongPipeline || Demand.isBulk(keys, bytes, jobs.size() + 1);
+      boolean fits =
+          bytes <= MAX_ARGUMENT_BYTES
+              && keys <= maxKeys
+              && !job.runsAlone()
+              && (job.mayBlock() || !isBulk || Demand.unitsOf(keys, bytes) <= maxUnits);
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
         break;
       }
@@ -207,10 +239,10 @@ final class Lane {
 
   /**
    * Defers a job. Jobs of other connections may overtake it, with two exceptions. First, blocking
-   * commands keep their order. Second, a job with several keys must not starve because overtaking
-   * jobs always keep one of those keys busy. So {@code initialBlockers} tracks the keys that have
-   * been busy ever since the job was first deferred. Once each key has been free at some point, no
-   * job may overtake it on any of its keys.
+   * commands keep their order, unless a lock delays one. Second, a job with several keys must not
+   * starve because overtaking jobs always keep one of those keys busy. So {@code initialBlockers}
+   * tracks the keys that have been busy ever since the job was first deferred. Once each key has
+   * been free at some point, no job may overtake it on any of its keys.
    */
   private void defer(Job job, Assignment blocker) {
     barriers = deferred.isEmpty() ? new LinkedHashMap<>() : barriers;
@@ -222,6 +254,8 @@ final class Lane {
           keys.stream().filter(key -> key.stalledJobs > 0 || barriers.containsKey(key)).toList();
       if (job.initialBlockers.isEmpty()) {
         job.assignments.forEach(key -> barriers.put(key, Barrier.ALL_JOBS));
+      } else if (job.assignments.stream().anyMatch(key -> key.lockedJobs > 0)) {
+        job.onLocked.run();
       } else if (job.mayBlock() && !job.isProbe) {
         job.assignments.forEach(key -> barriers.putIfAbsent(key, Barrier.BLOCKING_JOBS));
       }

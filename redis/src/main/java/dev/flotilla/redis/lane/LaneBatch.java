@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.redis.memory.JobMemory;
@@ -72,6 +73,25 @@ final class LaneBatch implements RetryPolicy {
   private int blockedForGroup;
 
   final JobMemory memory;
+
+  /** The batch's part of the work in flight, or null if it does not count. */
+  @Nullable BatchTicket ticket;
+
+  /** Whether this batch has become a large job, which locks all its keys. */
+  private boolean isLargeJob;
+
+  /** The blocked keys that count as locked. */
+  private List<Lane.Assignment> locked = List.of();
+
+  /** The key whose lock has rejected the latest attempts, and the time of the first of them. */
+  private record LockWait(ByteString key, long sinceNanos) {}
+
+  private volatile @Nullable LockWait lockWait;
+
+  /** The key of a {@link LockWait} that has lasted as long as a stall takes, or empty. */
+  private volatile ByteString lockedKey = ByteString.EMPTY;
+
+  private ByteString blockedForKey = ByteString.EMPTY;
 
   LaneBatch(LaneContext context, Lanes lanes, Lane lane, List<Job> jobs, BatchDeadline deadline) {
     this.context = context;
@@ -164,6 +184,10 @@ final class LaneBatch implements RetryPolicy {
     long now = context.nanoTime();
     List<Job> finished = jobs;
     ended = true;
+    releaseTicket(
+        !finished.isEmpty()
+            && finished.getFirst().result.outcome == CommandOutcome.ANSWERED
+            && !finished.getFirst().result.needsRegularRun);
     markDelayedIfFailing();
     setJobs(List.of());
     memory.release();
@@ -179,6 +203,13 @@ final class LaneBatch implements RetryPolicy {
     lanes.scheduleIfReady(lane());
     finished.forEach(job -> job.reportLimit(context.events));
     finished.forEach(job -> job.complete(deadline.timer));
+  }
+
+  private void releaseTicket(boolean isAnswered) {
+    if (ticket != null) {
+      context.environment.admission().finish(ticket, isAnswered);
+      ticket = null;
+    }
   }
 
   /**
@@ -201,7 +232,7 @@ final class LaneBatch implements RetryPolicy {
   void checkForStall() {
     if (blocked == null
         ? context.nanoTime() - stallsAtNanos >= 0
-        : blockedForGroup != awaitedGroup) {
+        : blockedForGroup != awaitedGroup || !blockedForKey.equals(lockedKey)) {
       lane().activeBatches -= blocked == null ? 1 : 0;
       updateBlockedAssignments();
     }
@@ -212,6 +243,8 @@ final class LaneBatch implements RetryPolicy {
    * its job is too large for an optimistic transaction, and will run with locks instead.
    */
   void leaveLane() {
+    releaseTicket(/* isAnswered= */ false);
+    isLargeJob = true;
     memory.release();
     reservations.release();
     deadline.timer.enter(LatencyPhase.QUEUED, context.nanoTime());
@@ -222,30 +255,45 @@ final class LaneBatch implements RetryPolicy {
 
   /**
    * Recomputes what this stalled batch blocks. Its connections are always blocked, to preserve
-   * their command order. Keys are blocked only to avoid conflicts: those in the awaited group if
-   * there are any, otherwise all, and none while the commit is in doubt.
+   * their command order. Keys are blocked only to avoid conflicts: the locked key if one is known,
+   * else those in the awaited group if there are any, otherwise all, and none while the commit is
+   * in doubt.
    */
   private void updateBlockedAssignments() {
     markDelayedIfFailing();
     if (blocked != null) {
       blocked.forEach(assignment -> assignment.stalledJobs--);
     }
+    locked.forEach(key -> key.lockedJobs--);
     int group = awaitedGroup;
+    blockedForKey = lockedKey;
+    boolean awaitsLock =
+        group > 0 && !blockedForKey.isEmpty() && anyJob(job -> job.keys.contains(blockedForKey));
+    if (awaitsLock) {
+      releaseTicket(/* isAnswered= */ false);
+    }
+    Predicate<Lane.Assignment> isAwaited =
+        each -> awaitsLock ? each.key.equals(blockedForKey) : context.groupOf(each.key) == group;
     List<Lane.Assignment> toBlock = new ArrayList<>();
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());
     for (Job job : jobs) {
-      var inGroup = job.assignments.stream().filter(each -> context.groupOf(each.key) == group);
       // Do not split off a connection whose job needs the awaited group, nor one with a blocking
       // command such as BLPOP, because those commands must keep their order. A probe is exempt: it
       // only tests whether its command would block.
-      if (toBlock.addAll(inGroup.toList()) || (job.mayBlock() && !job.isProbe)) {
+      boolean waits = toBlock.addAll(job.assignments.stream().filter(isAwaited).toList());
+      if (waits || (job.mayBlock() && !job.isProbe && !awaitsLock)) {
         others.remove(job.source);
+      }
+      if (waits && awaitsLock) {
+        job.onLocked.run();
       }
     }
     unaffected = toBlock.isEmpty() ? Set.of() : others;
     if (toBlock.isEmpty() && group != IN_DOUBT) {
       jobs.forEach(job -> toBlock.addAll(job.assignments));
     }
+    locked = awaitsLock || isLargeJob ? List.copyOf(toBlock) : List.of();
+    locked.forEach(key -> key.lockedJobs++);
     jobs.forEach(job -> toBlock.add(job.source.assignment));
     toBlock.forEach(assignment -> assignment.stalledJobs++);
     blocked = toBlock;
@@ -283,6 +331,7 @@ final class LaneBatch implements RetryPolicy {
   /** Clears the awaited group, so that a stalled batch blocks all its keys while it computes. */
   void onReadsComplete() {
     awaitedGroup = UNKNOWN_GROUP;
+    lockedKey = ByteString.EMPTY;
   }
 
   // ---- the retry policy ----
@@ -338,6 +387,16 @@ final class LaneBatch implements RetryPolicy {
       if (group != UNKNOWN_GROUP && toNanos - stallsAtNanos >= 0 && !wasInDoubt()) {
         awaitedGroup = group;
       }
+    }
+  }
+
+  @Override
+  public void onLocked(ByteString key) {
+    LockWait wait = lockWait;
+    if (wait == null || !wait.key.equals(key)) {
+      lockWait = new LockWait(key, context.nanoTime());
+    } else if (context.nanoTime() - wait.sinceNanos >= STALL_NANOS) {
+      lockedKey = key;
     }
   }
 

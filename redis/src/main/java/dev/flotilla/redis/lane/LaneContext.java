@@ -1,8 +1,6 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.call.GroupCommit;
 import dev.flotilla.client.routing.request.KvService;
@@ -13,7 +11,6 @@ import dev.flotilla.redis.command.CommandTable;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
-import dev.flotilla.redis.runtime.ClusterTimeouts;
 import dev.flotilla.redis.runtime.EngineEnvironment;
 import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.runtime.IoLoop;
@@ -171,9 +168,5 @@ public final class LaneContext {
 
   int groupOf(ByteString key) {
     return router.slots().groupOf(Slots.of(key));
-  }
-
-  CallOptions callOptions(RetryPolicy retryPolicy) {
-    return new CallOptions(ClusterTimeouts.timeoutNanos(router), null, retryPolicy);
   }
 }

@@ -1,5 +1,8 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.admission.AdmissionQueue;
+import dev.flotilla.admission.Presence;
+import dev.flotilla.admission.QueuedTicket.Refusal;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.memory.Account;
 import dev.flotilla.redis.runtime.LoopFutures;
@@ -12,8 +15,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The entry point for executing jobs (Redis commands or MULTI blocks). The scheduler adds each job
  * to a lane (a queue of jobs that share keys or connections), starts a batch whenever a lane is
- * ready, and detects stalled batches, which take so long that their lane should proceed without
- * them.
+ * ready and the {@link AdmissionQueue} admits it, and detects stalled batches, which take so long
+ * that their lane should proceed without them.
  */
 public final class LaneScheduler {
   private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
@@ -89,12 +92,49 @@ public final class LaneScheduler {
   private void startBatches() {
     List<Lane> due = ready;
     ready = new ArrayList<>();
+    AdmissionQueue admission = context.environment.admission();
+    int maxUnits = admission.bulkUnits();
     for (Lane lane : due) {
-      List<Job> jobs = lane.current().isReady() ? lane.current().take() : List.of();
-      if (!jobs.isEmpty()) {
-        BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
-        start(new LaneBatch(context, lanes, lane, jobs, deadline));
+      List<Job> jobs = lane.current().isReady() ? lane.current().take(maxUnits) : List.of();
+      if (jobs.stream().anyMatch(Job::needsCluster)) {
+        lane.current().activeBatches++;
+        BatchTicket ticket = new BatchTicket(context, lane, jobs, this::onTurn);
+        if (admission.startOrQueue(ticket)) {
+          onTurn(ticket, 0, null);
+        } else {
+          lane.current().onQueued(ticket);
+        }
+      } else if (!jobs.isEmpty()) {
+        start(newBatch(lane, jobs));
       }
+    }
+  }
+
+  private LaneBatch newBatch(Lane lane, List<Job> jobs) {
+    BatchDeadline deadline = new BatchDeadline(context.router, context.nanoTime());
+    return new LaneBatch(context, lanes, lane, jobs, deadline);
+  }
+
+  /** Starts a batch that has been admitted, or fails one that has been refused. */
+  private void onTurn(BatchTicket ticket, long spentNanos, @Nullable Refusal refusal) {
+    ticket.lane.current().activeBatches--;
+    ticket.lane.current().queuedBatches.remove(ticket);
+    LaneBatch batch = newBatch(ticket.lane, ticket.jobs);
+    if (context.nanoTime() - ticket.createdNanos >= BatchDeadline.PERSISTENT_FAILURE_NANOS) {
+      // A client that has given up so long ago has probably resent its command.
+      ticket.jobs.forEach(job -> job.delayed |= job.source.presence() == Presence.GAVE_UP);
+    }
+    batch.deadline.spend(spentNanos);
+    if (refusal == null) {
+      batch.ticket = ticket;
+      start(batch);
+    } else {
+      boolean isDown = refusal == Refusal.NO_PROGRESS;
+      if (isDown) {
+        batch.lane().markJobsDelayed(/* batchHasStalled= */ false);
+      }
+      newProcessor(batch)
+          .failWithTryAgain(isDown ? RetryCause.GROUP_DOWN : RetryCause.OVERLOAD, refusal.message);
     }
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Demand;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -57,7 +58,7 @@ final class Lanes {
       assignment.lane = lane;
     }
     job.source.assignment.lane = lane;
-    job.source.assignment.jobs++;
+    job.source.hasLongPipeline |= ++job.source.assignment.jobs > Demand.MAX_SMALL_KEYS;
     return lane;
   }
 
@@ -97,6 +98,7 @@ final class Lanes {
     for (Job job : jobs) {
       if (--job.source.assignment.jobs == 0) {
         job.source.assignment.lane = null;
+        job.source.hasLongPipeline = false;
         returningClients += job.mayBlock() ? 0 : 1;
       }
       for (Lane.Assignment assignment : job.assignments) {

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -61,7 +62,7 @@ final class SharedCommit implements RetryPolicy {
     List<KvRequest.Write> writes =
         members.stream().map(member -> new KvRequest.Write(member.ops.getFirst())).toList();
     List<CompletableFuture<KvAnswer>> answers =
-        context.router.executeAll(writes, context.callOptions(shared));
+        context.router.executeAll(writes, shared.callOptions());
     for (int i = 0; i < members.size(); i++) {
       var _ =
           answers
@@ -69,6 +70,14 @@ final class SharedCommit implements RetryPolicy {
               .thenApply(SharedCommit::toTransactionAnswer)
               .thenAccept(members.get(i).answer::complete);
     }
+  }
+
+  private CallOptions callOptions() {
+    long timeoutNanos = 0;
+    for (Member member : members) {
+      timeoutNanos = Math.max(timeoutNanos, member.batch.deadline.commitTimeoutNanos());
+    }
+    return new CallOptions(timeoutNanos, null, this);
   }
 
   private static KvAnswer toTransactionAnswer(KvAnswer answer) {
@@ -114,7 +123,7 @@ final class SharedCommit implements RetryPolicy {
     var _ =
         context
             .router
-            .execute(request, context.callOptions(this))
+            .execute(request, callOptions())
             .thenAccept(answer -> {
               if (failsFast && !(answer instanceof KvAnswer.Committed)) {
                 onNotCommitted.run();
@@ -194,6 +203,11 @@ final class SharedCommit implements RetryPolicy {
   @Override
   public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
     members.forEach(member -> member.batch.onWait(phase, group, fromNanos, toNanos));
+  }
+
+  @Override
+  public void onLocked(ByteString key) {
+    members.forEach(member -> member.batch.onLocked(key));
   }
 
   @Override

@@ -30,6 +30,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -196,11 +197,13 @@ public final class DatabaseListing {
 
   private final Executor loop;
 
-  public DatabaseListing(KvService router, RouterEnvironment environment, Executor loop) {
+  public DatabaseListing(
+      KvService router, RouterEnvironment environment, Executor loop, IntSupplier bulkLimit) {
     this.router = router;
     this.environment = environment;
     this.scan = new MergingScan(router, environment.ticker(), environment.timer());
-    this.deletes = new RangeDelete(router, environment.ticker(), environment.timer());
+    this.deletes =
+        new RangeDelete(router, environment.ticker(), environment.timer()).limitedBy(bulkLimit);
     this.cursors = new ScanCursors(router, environment);
     this.loop = loop;
   }

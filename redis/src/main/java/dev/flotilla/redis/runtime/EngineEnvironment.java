@@ -1,5 +1,6 @@
 package dev.flotilla.redis.runtime;
 
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.redis.resp.RedisRelease;
@@ -25,6 +26,7 @@ import java.util.function.Supplier;
  * @param release supplies the Redis version that is reported to scripts; may be called from any
  *     thread
  * @param memory the memory of the balancer
+ * @param admission the queue in which batches wait for busy groups
  */
 public record EngineEnvironment(
     RouterEnvironment router,
@@ -33,7 +35,8 @@ public record EngineEnvironment(
     Workers workers,
     Watches watches,
     Supplier<RedisRelease> release,
-    MemoryPool memory) {
+    MemoryPool memory,
+    AdmissionQueue admission) {
   public long nanoTime() {
     return router.ticker().nanoTime();
   }

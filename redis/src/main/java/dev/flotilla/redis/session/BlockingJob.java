@@ -164,7 +164,15 @@ final class BlockingJob implements Waiter.Command {
         new Invocation(
             command.spec(), arguments, permissions.get(), command.keys(), /* local= */ false, null);
     Job job = new Job(source, List.of(call), database, null, next);
-    context.lanes().add(job.blocking(isProbe, hasBlocked), null);
+    context.lanes().add(job.blocking(isProbe, hasBlocked).whenLocked(this::stepAside), null);
+  }
+
+  /** Leaves the wait queues, so that those who wait for this command's other keys can go on. */
+  private void stepAside() {
+    if (waiter != null) {
+      leaveWaitQueues();
+      hasRetried = true;
+    }
   }
 
   private void onResult(JobResult result) {

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.session;
 
+import dev.flotilla.admission.Presence;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.lane.JobSource;
@@ -77,6 +78,7 @@ public final class RedisSession {
       return;
     }
     if (!continuesPipeline()) {
+      source.caller = connection.callerName();
       queue.pipeline.begin(queue.lastNumber() + 1);
     }
     queue.add(command);
@@ -100,8 +102,8 @@ public final class RedisSession {
    * commands still run, but are cancelled if failures delay them for long. The client has then
    * probably timed out and resent them on a new connection, so they would run twice.
    */
-  public void endInput() {
-    source.endInput();
+  public void endInput(Presence how) {
+    source.endInput(how);
   }
 
   /** Refuses the rest of the pipeline and returns true, if all queued commands are reads. */
@@ -187,6 +189,10 @@ public final class RedisSession {
     if (source.largeInputBytes != bytes) {
       source.largeInputBytes = bytes;
     }
+  }
+
+  public boolean hasReplied() {
+    return queue.lastNumber() > queue.size();
   }
 
   public int pendingCount() {

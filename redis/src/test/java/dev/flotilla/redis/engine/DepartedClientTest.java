@@ -6,6 +6,7 @@ import static dev.flotilla.redis.resp.Reply.bulk;
 import static dev.flotilla.redis.resp.Reply.integer;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.admission.Presence;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
@@ -30,7 +31,7 @@ class DepartedClientTest {
 
   private void timeOutAndThen(Runnable mend) {
     redis.advance(Duration.ofSeconds(1));
-    client.session.endInput();
+    client.session.endInput(Presence.GAVE_UP);
     redis.advance(Duration.ofMillis(1));
     mend.run();
     redis.advance(Duration.ofSeconds(20));
@@ -53,6 +54,22 @@ class DepartedClientTest {
     client.send(command.formatted(a, b));
     timeOutAndThen(unlock);
     assertThat(redis.run("EXISTS " + a + " " + b)).isEqualTo(integer(0));
+  }
+
+  @Test
+  void norAfterWaitingForAdmission() {
+    groups.set(1, Trouble.DOWN);
+    for (int i = 0; i < 1_000; i++) {
+      redis.connect().send("INCR " + groups.keyIn(1, i + ":"));
+    }
+    client.send("INCR " + a);
+    redis.advance(Duration.ofSeconds(1));
+    client.session.endInput(Presence.GAVE_UP);
+    Client again = redis.connect();
+    again.send("INCR " + a);
+    groups.set(1, Trouble.NONE);
+    redis.advance(Duration.ofSeconds(20));
+    assertThat(again.take()).containsExactly(integer(1));
   }
 
   @Test
@@ -117,7 +134,7 @@ class DepartedClientTest {
   void aBriefRefusalCostsAClientThatStillListensNothing() {
     Runnable unlock = groups.lock(1, a);
     client.send("INCR " + a, "INCR " + b);
-    client.session.endInput();
+    client.session.endInput(Presence.GAVE_UP);
     redis.advance(Duration.ofMillis(50));
     unlock.run();
     assertThat(client.await()).containsExactly(integer(1), integer(1));
@@ -131,8 +148,8 @@ class DepartedClientTest {
     redis.advance(Duration.ofMillis(200));
     client.send("SET " + a + " old");
     redis.advance(Duration.ofSeconds(1));
-    first.session.endInput();
-    client.session.endInput();
+    first.session.endInput(Presence.GAVE_UP);
+    client.session.endInput(Presence.GAVE_UP);
     first.await();
     groups.set(1, Trouble.NONE);
     redis.advance(Duration.ofSeconds(20));

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.engine;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.client.coordinator.Coordinator;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
@@ -252,7 +253,11 @@ public final class RedisFixture {
                   new Threads(),
                   watches::watch,
                   () -> RedisRelease.atLevel(level),
-                  memory),
+                  memory,
+                  new AdmissionQueue(
+                      environment.ticker()::nanoTime,
+                      environment.timer()::after,
+                      router::wanRttNanos)),
               () -> maxValueBytes,
               largeJobs,
               new Counts());

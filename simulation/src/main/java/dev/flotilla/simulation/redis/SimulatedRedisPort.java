@@ -1,6 +1,8 @@
 package dev.flotilla.simulation.redis;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.admission.AdmissionQueue;
+import dev.flotilla.admission.Presence;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
@@ -87,7 +89,7 @@ final class SimulatedRedisPort {
   private final List<SessionContext> sessions = new ArrayList<>();
 
   private final SplittableRandom clientRandom;
-  private final List<Connection> awaitingReplies = new ArrayList<>();
+  private final Set<Connection> awaitingReplies = new LinkedHashSet<>();
   private final Set<ByteString> unwritableKeys = new LinkedHashSet<>();
   private final List<Runnable> largeStepTasks = new ArrayList<>();
   private boolean isEnablingNotifications;
@@ -130,7 +132,11 @@ final class SimulatedRedisPort {
             new SingleThreadWorkers(task -> process.after(random.nextInt(MAX_SCRIPT_NANOS), task)),
             watches::watch,
             () -> RedisRelease.V7_4,
-            new MemoryPool(MemoryPlan.forHeap(384 << 20)));
+            new MemoryPool(MemoryPlan.forHeap(384 << 20)),
+            new AdmissionQueue(
+                process.environment().ticker()::nanoTime,
+                process.environment().timer()::after,
+                router::wanRttNanos));
     // The balancer's read cache, named after the requests (roll calls) with which it asks the
     // groups which keys have changed.
     RollCalls cache = process.openCache();
@@ -262,6 +268,7 @@ final class SimulatedRedisPort {
     private boolean inPipeline;
     private RespVersion version = RespVersion.RESP2;
     private boolean isClosed;
+    String caller = "";
 
     /** The out-of-band push messages received so far. */
     final List<Reply> pushes = new ArrayList<>();
@@ -306,7 +313,9 @@ final class SimulatedRedisPort {
         if (splitAt < lines.size()) {
           loop.after(gapNanos, () -> submit(lines.subList(splitAt, lines.size())));
         } else if (!isLongLived && clientRandom.nextInt(10) == 0) {
-          loop.after(clientRandom.nextInt(MAX_HALF_CLOSE_DELAY_NANOS), session::endInput);
+          loop.after(
+              clientRandom.nextInt(MAX_HALF_CLOSE_DELAY_NANOS),
+              () -> session.endInput(Presence.GAVE_UP));
         }
       });
     }
@@ -323,6 +332,16 @@ final class SimulatedRedisPort {
             world.trace().event(0, "redis", lines.size(), all.size(), last.hashCode());
             onLastReply.accept(last);
           });
+    }
+
+    /** Ends the client's input. The replies still arrive. */
+    void hangUp(Presence how) {
+      loop.execute(() -> session.endInput(how));
+    }
+
+    @Override
+    public String callerName() {
+      return caller;
     }
 
     boolean isBroken() {

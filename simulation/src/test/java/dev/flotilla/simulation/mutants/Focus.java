@@ -1,5 +1,6 @@
 package dev.flotilla.simulation.mutants;
 
+import dev.flotilla.simulation.BackpressureRuns;
 import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.ContendedRuns;
 import dev.flotilla.simulation.LargeRuns;
@@ -11,6 +12,7 @@ import dev.flotilla.simulation.ScriptedRuns;
 import dev.flotilla.simulation.Simulation;
 import dev.flotilla.simulation.SiteRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.redis.OverloadRuns;
 import dev.flotilla.simulation.world.Violation;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -361,7 +363,13 @@ enum Focus {
   EXPIRY_WITH_SLOW_VOTER(new Bounds(MaintenanceRuns::expiryWithSlowVoter)),
   EXPIRY_UNDER_SATURATION(new Bounds(MaintenanceRuns::expiryUnderSaturation)),
   SLOW_DISK_READS(new Bounds(MaintenanceRuns::readsOnSlowDisk)),
-  SLOW_DISK_WRITES(new Bounds(MaintenanceRuns::writesOnSlowDisk));
+  SLOW_DISK_WRITES(new Bounds(MaintenanceRuns::writesOnSlowDisk)),
+
+  TRIPLED_LOAD(new Bounds(OverloadRuns::tripledLoad)),
+  PATIENT_CROWD(new Bounds(OverloadRuns::patientCrowd)),
+  BULK_LOAD(new Bounds(OverloadRuns::bulkLoad)),
+  SLOW_LEADER(new Bounds(BackpressureRuns::slowLeader)),
+  SLOW_FOLLOWERS(new Bounds(BackpressureRuns::slowFollowers));
 
   private interface Runs {
     SeedRun.Outcome run(long seed);

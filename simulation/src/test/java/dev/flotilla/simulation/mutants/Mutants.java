@@ -31,7 +31,8 @@ final class Mutants {
             SiteMutants.all(),
             IntentMutants.all(),
             GroupCommitMutants.all(),
-            MaintenanceMutants.all())
+            MaintenanceMutants.all(),
+            OverloadMutants.all())
         .flatMap(List::stream)
         .toList();
   }

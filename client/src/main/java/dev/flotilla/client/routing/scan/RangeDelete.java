@@ -21,6 +21,7 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -56,6 +57,7 @@ public final class RangeDelete {
   private final PagedScan scanner;
   private final RouterEnvironment.Ticker ticker;
   private final RouterEnvironment.Timer timer;
+  private IntSupplier bulkLimit = () -> MAX_BATCHED_IN_FLIGHT;
 
   public RangeDelete(
       KvService service,
@@ -75,6 +77,12 @@ public final class RangeDelete {
   public RangeDelete(
       KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
     this(router, new MergingScan(router, ticker, timer), ticker, timer);
+  }
+
+  /** Lowers each group's deletes in flight to a limit that follows the other clients' delay. */
+  public RangeDelete limitedBy(IntSupplier limit) {
+    bulkLimit = limit;
+    return this;
   }
 
   /**
@@ -223,7 +231,7 @@ public final class RangeDelete {
       List<KvAnswer.Key> keys, boolean batches, CallOptions options) {
     List<KvRequest.Write> deletes =
         keys.stream()
-            .limit(batches ? MAX_BATCHED_IN_FLIGHT : MAX_IN_FLIGHT)
+            .limit(Math.min(bulkLimit.getAsInt(), batches ? MAX_BATCHED_IN_FLIGHT : MAX_IN_FLIGHT))
             .map(key -> Command.newBuilder().setDelete(Delete.newBuilder().setKey(key.name())))
             .map(KvRequest.Write::new)
             .toList();

@@ -52,6 +52,7 @@ public final class EtcdPort implements AutoCloseable {
         new AdmissionControl(
             new NoGroups(),
             TestGates.LIMITS,
+            TestGates.queue(),
             access,
             new AuditTrail(AuditTrail.Options.DEFAULT, _ -> {}, registry),
             registry);

@@ -1,0 +1,147 @@
+package dev.flotilla.balancer.admission;
+
+import dev.flotilla.admission.Demand;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.client.routing.request.MvccAnswer;
+import dev.flotilla.client.routing.request.MvccRequest;
+import dev.flotilla.client.routing.request.MvccService;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/** Finds the {@link Demand} of a request, and sends it as a {@link QueuedCall}. */
+public final class QueuedCalls {
+  private QueuedCalls() {}
+
+  /**
+   * Sends a request for etcd's keys. Only transactions and linearizable ranges wait, because a
+   * lease that is renewed late loses its keys.
+   */
+  public static CompletableFuture<MvccAnswer> send(
+      Permit permit, MvccService service, MvccRequest request, CallOptions options) {
+    Demand demand =
+        switch (request) {
+          case MvccRequest.Execute write when write.command().hasTxn() ->
+              Demand.ofKey(write.group(), /* writes= */ true, write.command().getSerializedSize());
+          case MvccRequest.Read read
+              when read.consistency() != Consistency.STALE
+                  && (read.query().hasRange() || read.query().hasTxn()) ->
+              Demand.ofKey(read.group(), /* writes= */ false, 0);
+          default -> null;
+        };
+    return demand == null
+        ? service.execute(request, options)
+        : QueuedCall.run(
+            permit, demand, options, left -> service.execute(request, left), failed -> failed);
+  }
+
+  static CompletableFuture<KvAnswer> send(
+      Permit permit,
+      KvRequest request,
+      CallOptions options,
+      Function<CallOptions, CompletableFuture<KvAnswer>> send) {
+    // A stale read needs no leader, so its answer would say nothing about the group.
+    return request instanceof KvRequest.Read read && read.consistency() == Consistency.STALE
+        ? send.apply(options)
+        : QueuedCall.run(permit, demandOf(permit, List.of(request)), options, send, f -> f);
+  }
+
+  /** Sends independent requests. Those for one group wait together, and may share a command. */
+  static List<CompletableFuture<KvAnswer>> sendAll(
+      Permit permit, List<? extends KvRequest> requests, CallOptions options) {
+    List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
+    Map<BitSet, Part> open = new LinkedHashMap<>();
+    int maxUnits = permit.admission.queue().bulkUnits();
+    for (KvRequest request : requests) {
+      Demand demand = demandOf(permit, List.of(request));
+      Part part = open.computeIfAbsent(demand.groups(), _ -> new Part(answers.size()));
+      answers.add(part.add(request, demand.units()));
+      // Numbered requests are sent individually, each with its own number.
+      if (part.units >= maxUnits || options.identity() != null) {
+        open.remove(demand.groups());
+        part.send(permit, options);
+      }
+    }
+    open.values().forEach(part -> part.send(permit, options));
+    return answers;
+  }
+
+  private static final class Part {
+    private final int firstIndex;
+    private final List<KvRequest> requests = new ArrayList<>();
+    private final List<CompletableFuture<KvAnswer>> answers = new ArrayList<>();
+    private int units;
+
+    Part(int firstIndex) {
+      this.firstIndex = firstIndex;
+    }
+
+    CompletableFuture<KvAnswer> add(KvRequest request, int requestUnits) {
+      units += requestUnits;
+      requests.add(request);
+      answers.add(new CompletableFuture<>());
+      return answers.getLast();
+    }
+
+    void send(Permit permit, CallOptions options) {
+      Demand demand = demandOf(permit, requests);
+      var _ =
+          QueuedCall.run(
+                  permit,
+                  demand,
+                  options.withSeqOffset(firstIndex),
+                  left -> execute(permit, left),
+                  refusal -> refusal)
+              .whenComplete((refusal, failure) ->
+                  answers.forEach(answer -> {
+                    var _ =
+                        failure == null
+                            ? answer.complete(refusal)
+                            : answer.completeExceptionally(failure);
+                  }));
+    }
+
+    /** Completes each request's answer, and returns the first one once all are complete. */
+    private CompletableFuture<KvAnswer> execute(Permit permit, CallOptions options) {
+      var sent = permit.admission.service.executeAll(requests, options);
+      CompletableFuture<?>[] passedOn = new CompletableFuture<?>[sent.size()];
+      for (int i = 0; i < passedOn.length; i++) {
+        passedOn[i] = sent.get(i).thenAccept(answers.get(i)::complete);
+      }
+      return CompletableFuture.allOf(passedOn).thenCompose(_ -> sent.getFirst());
+    }
+  }
+
+  private static Demand demandOf(Permit permit, List<KvRequest> requests) {
+    var slots = permit.admission.service.slots();
+    BitSet groups = new BitSet();
+    int keys = 0;
+    long bytes = 0;
+    boolean writes = false;
+    for (KvRequest request : requests) {
+      writes |= request.isWrite();
+      if (request instanceof KvRequest.SingleKey single) {
+        groups.set(slots.groupOf(Slots.of(single.key())));
+        keys++;
+        bytes += single.valueBytes();
+      } else if (request instanceof KvRequest.Txn txn) {
+        for (Command op : txn.ops()) {
+          groups.set(slots.groupOf(Slots.of(CommandOperation.of(op).key(op))));
+        }
+        keys += txn.ops().size();
+        bytes += txn.bytes();
+      }
+    }
+    return Demand.of(groups, writes, keys, bytes, requests.size());
+  }
+}

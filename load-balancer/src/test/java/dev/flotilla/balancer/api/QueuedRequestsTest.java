@@ -1,0 +1,76 @@
+package dev.flotilla.balancer.api;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.admission.Presence;
+import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.balancer.admission.Permit;
+import dev.flotilla.balancer.admission.TestGates;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Put;
+import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+/** Requests of HTTP wait in the admission queue while their group's window is full. */
+final class QueuedRequestsTest {
+  private static final KvAnswer WRITTEN = new KvAnswer.Written(1, 1, 1, /* existed= */ false);
+
+  private final FakeKv kv = new FakeKv(1);
+  private final AdmissionControl gate =
+      TestGates.open(kv, TestGates.LIMITS, new SimpleMeterRegistry());
+  private final CompletableFuture<KvAnswer> held = kv.hold();
+  private final Permit permit = gate.tryAdmit(gate.connect("app"));
+
+  private static KvRequest.Write put(String key) {
+    Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8(key));
+    return new KvRequest.Write(
+        Command.newBuilder().setPut(put.setValue(ByteString.copyFrom(new byte[1 << 20]))));
+  }
+
+  @BeforeEach
+  void fillTheWindow() {
+    var _ = gate.tryAdmit(gate.connect("app")).execute(put("first"), CallOptions.DEFAULT);
+  }
+
+  @Test
+  void aRequestAndABatchStartWhenThereIsRoom() throws Exception {
+    CompletableFuture<KvAnswer> single = permit.execute(put("a"), CallOptions.DEFAULT);
+    var batch = permit.executeAll(List.of(put("b"), put("c")), CallOptions.DEFAULT);
+    assertThat(gate.queue().backlog().requests()).isEqualTo(3);
+
+    held.complete(WRITTEN);
+
+    assertThat(List.of(single.get(), batch.getFirst().get(), batch.getLast().get()))
+        .containsOnly(WRITTEN);
+  }
+
+  @Test
+  void aDeadlineThatPassesInTheQueueLeavesNoDoubt() throws Exception {
+    CallOptions options = new CallOptions(TimeUnit.MILLISECONDS.toNanos(1), null);
+
+    requireRefusedWithoutEffect(permit.execute(put("a"), options).get());
+  }
+
+  @Test
+  void theRequestOfAClientThatGaveUpIsDropped() throws Exception {
+    CompletableFuture<KvAnswer> answer = permit.execute(put("a"), CallOptions.DEFAULT);
+
+    permit.patience().onClientLeft(Presence.GAVE_UP);
+
+    requireRefusedWithoutEffect(answer.get());
+  }
+
+  private void requireRefusedWithoutEffect(KvAnswer answer) {
+    assertThat(answer.outcome()).isEqualTo(KvAnswer.OutcomeCode.NOT_APPLIED);
+    held.complete(WRITTEN);
+    assertThat(kv.seen).hasSize(1);
+  }
+}

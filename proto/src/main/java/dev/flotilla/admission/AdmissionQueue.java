@@ -1,0 +1,326 @@
+package dev.flotilla.admission;
+
+import dev.flotilla.admission.Demand.Kind;
+import dev.flotilla.admission.QueuedTicket.Refusal;
+import java.util.ArrayDeque;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Starts a balancer's requests as their groups have room for them. Each group and {@linkplain Kind
+ * kind} of work has its own {@link Window} and {@link WaitingLine}, so a dead group or a bulk load
+ * keeps nobody else waiting. So does each set of groups. Thread-safe.
+ *
+ * <p>The queue has no size limit of its own, because each port limits its connections or requests.
+ */
+public final class AdmissionQueue {
+  private static final Logger log = LoggerFactory.getLogger(AdmissionQueue.class);
+
+  /** The longest wait for groups that are busy but answering. */
+  public static final long MAX_WAIT_NANOS = 60_000_000_000L;
+
+  static final long SWEEP_NANOS = 25_000_000L;
+
+  /** The silence after which a refusal blames the group rather than the load. */
+  private static final long DOWN_NANOS = 500_000_000L;
+
+  /** The sets of several groups that get windows of their own. All others share a few. */
+  private static final int MAX_GROUP_SETS = 32;
+
+  private static final int SHARED_WINDOWS = 13;
+  private static final int KINDS = Kind.values().length;
+
+  /** Runs a task once after a delay, on any thread. */
+  public interface Timer {
+    void after(long delayNanos, Runnable task);
+  }
+
+  /**
+   * The waiting requests at one moment.
+   *
+   * @param unitsByCaller the cost of each caller's waiting requests
+   * @param groups the groups that the longest waiting request needs
+   */
+  public record Backlog(
+      int requests, long longestWaitNanos, Map<String, Long> unitsByCaller, BitSet groups) {}
+
+  private final LongSupplier nanoTime;
+  private final Timer timer;
+  private final LongSupplier wanRttNanos;
+
+  // Guarded by this.
+  private final Map<Integer, Window> windows = new LinkedHashMap<>();
+  private final Map<Integer, long[]> lastAnswerNanos = new HashMap<>();
+  private final Map<BitSet, Integer> setNumbers = new HashMap<>();
+  private final BulkLimit bulkLimit;
+  private boolean isSweepScheduled;
+  private long refused;
+
+  /**
+   * The starts and refusals that must run outside the lock. One thread at a time runs them, because
+   * a request that ends at once would otherwise start the next one recursively.
+   */
+  private final Queue<Runnable> callbacks = new ArrayDeque<>();
+
+  private boolean runsCallbacks;
+
+  /**
+   * Creates an empty queue.
+   *
+   * @param wanRttNanos supplies the round-trip time to the farthest site, or 0 if there is only one
+   */
+  public AdmissionQueue(LongSupplier nanoTime, Timer timer, LongSupplier wanRttNanos) {
+    this.wanRttNanos = wanRttNanos;
+    this.nanoTime = nanoTime;
+    this.timer = timer;
+    this.bulkLimit = new BulkLimit(nanoTime.getAsLong());
+  }
+
+  /**
+   * Returns a ticket if the request may start now, and otherwise null. A request that has started
+   * must be {@linkplain #finish finished}.
+   */
+  public @Nullable Ticket tryStart(Demand demand) {
+    long now = nanoTime.getAsLong();
+    Ticket ticket = new Ticket(demand);
+    synchronized (this) {
+      return tryAdmit(windowOf(demand, now), ticket, now) ? ticket : null;
+    }
+  }
+
+  /** Returns true if the request may start now. Otherwise it waits to be started or refused. */
+  public boolean startOrQueue(QueuedTicket ticket) {
+    long now = nanoTime.getAsLong();
+    boolean schedulesSweep;
+    synchronized (this) {
+      Window window = windowOf(ticket.demand, now);
+      if (tryAdmit(window, ticket, now)) {
+        return true;
+      }
+      ticket.queuedNanos = now;
+      window.line.add(ticket, now);
+      schedulesSweep = !isSweepScheduled;
+      isSweepScheduled = true;
+    }
+    if (schedulesSweep) {
+      timer.after(SWEEP_NANOS, this::sweep);
+    }
+    return false;
+  }
+
+  /**
+   * Frees a request's part of its window. Does nothing if it has none.
+   *
+   * @param isAnswered whether the groups have answered, so that the latency says how busy they are
+   */
+  public void finish(Ticket ticket, boolean isAnswered) {
+    long now = nanoTime.getAsLong();
+    long rttNanos = wanRttNanos.getAsLong();
+    synchronized (this) {
+      Window window = ticket.window;
+      if (window == null) {
+        return;
+      }
+      window.remove(ticket);
+      if (isAnswered) {
+        recordAnswer(window, ticket, rttNanos, now);
+      }
+      if (window.line.isEmpty()) {
+        return;
+      }
+      startWaiting(window, now);
+    }
+    runCallbacks();
+  }
+
+  /** Returns the cost up to which bulk work should be put into one request now. */
+  public synchronized int bulkUnits() {
+    return bulkLimit.units(nanoTime.getAsLong());
+  }
+
+  private Window windowOf(Demand demand, long now) {
+    BitSet groups = demand.groups();
+    int set = groups.cardinality() > 1 ? -1 - numberOf(groups) : groups.length();
+    return windows.computeIfAbsent(
+        set * KINDS + demand.kind().ordinal(), unused -> new Window(demand.kind(), now));
+  }
+
+  private int numberOf(BitSet groups) {
+    if (setNumbers.size() < MAX_GROUP_SETS) {
+      setNumbers.putIfAbsent(groups, setNumbers.size());
+    }
+    return setNumbers.getOrDefault(
+        groups, MAX_GROUP_SETS + Math.floorMod(groups.hashCode(), SHARED_WINDOWS));
+  }
+
+  private boolean hasRoom(Window window, long now) {
+    return window.hasRoom(now, window.kind == Kind.BULK ? bulkLimit.units(now) : Window.MAX_UNITS);
+  }
+
+  private boolean tryAdmit(Window window, Ticket ticket, long now) {
+    boolean isAdmitted = hasRoom(window, now) && window.line.isEmpty();
+    if (isAdmitted) {
+      admit(window, ticket, now);
+    }
+    return isAdmitted;
+  }
+
+  private void admit(Window window, Ticket ticket, long now) {
+    window.add(ticket, now);
+    if (window.kind == Kind.BULK) {
+      bulkLimit.recordUse(window.unitsInFlight());
+    }
+  }
+
+  private void recordAnswer(Window window, Ticket ticket, long rttNanos, long now) {
+    long latencyNanos = now - ticket.startedNanos;
+    window.recordLatency(latencyNanos, rttNanos, now);
+    if (window.kind != Kind.BULK) {
+      bulkLimit.recordDelay(latencyNanos - window.unloadedNanos(rttNanos), now);
+    }
+    BitSet groups = ticket.demand.groups();
+    if (groups.isEmpty()) {
+      lastAnswerOf(-1, now)[0] = now;
+    }
+    for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
+      lastAnswerOf(group, now)[0] = now;
+    }
+  }
+
+  /** Returns the time of a group's last answer. The group -1 stands for requests without keys. */
+  private long[] lastAnswerOf(int group, long initialNanos) {
+    return lastAnswerNanos.computeIfAbsent(group, unused -> new long[] {initialNanos});
+  }
+
+  /** Returns for how much of a request's wait one of its groups has answered nobody. */
+  private long silentNanos(QueuedTicket ticket, long now) {
+    BitSet groups = ticket.demand.groups();
+    long silentNanos = 0;
+    int group = groups.nextSetBit(0);
+    do {
+      silentNanos = Math.max(silentNanos, now - lastAnswerOf(group, ticket.queuedNanos)[0]);
+      group = groups.nextSetBit(group + 1);
+    } while (group >= 0);
+    return Math.min(now - ticket.queuedNanos, silentNanos);
+  }
+
+  /** Returns the part of a waiting request's timeout that is used up. */
+  private long spentNanos(QueuedTicket ticket, long now) {
+    return ticket.hasDeadline ? now - ticket.queuedNanos : silentNanos(ticket, now);
+  }
+
+  private void startWaiting(Window window, long now) {
+    while (!window.line.isEmpty() && hasRoom(window, now)) {
+      QueuedTicket ticket = window.line.next(now);
+      if (!refuseIfExpired(window, ticket, now)) {
+        start(window, ticket, now);
+      }
+    }
+  }
+
+  private void start(Window window, QueuedTicket ticket, long now) {
+    long spentNanos = spentNanos(ticket, now);
+    admit(window, ticket, now);
+    callbacks.add(() -> ticket.start(spentNanos));
+  }
+
+  private boolean startIfHoldingUpOthers(Window window, QueuedTicket ticket, long now) {
+    boolean starts = ticket.holdsUpOthers() && silentNanos(ticket, now) >= Window.INTERVAL_NANOS;
+    if (starts) {
+      start(window, ticket, now);
+    }
+    return starts;
+  }
+
+  private boolean refuseIfExpired(Window window, QueuedTicket ticket, long now) {
+    long neededNanos = ticket.hasDeadline ? window.usualNanos() : 0;
+    if (ticket.timeoutNanos - spentNanos(ticket, now) > neededNanos
+        && now - ticket.queuedNanos < MAX_WAIT_NANOS) {
+      return false;
+    }
+    boolean isDown = silentNanos(ticket, now) >= DOWN_NANOS;
+    refuse(ticket, isDown ? Refusal.NO_PROGRESS : Refusal.OVERLOADED);
+    return true;
+  }
+
+  private void refuse(QueuedTicket ticket, Refusal refusal) {
+    refused++;
+    callbacks.add(() -> ticket.refuse(refusal));
+  }
+
+  private void sweep() {
+    long now = nanoTime.getAsLong();
+    boolean continues = false;
+    synchronized (this) {
+      for (Window window : windows.values()) {
+        window.line.sweep(
+            now,
+            ticket ->
+                refuseIfExpired(window, ticket, now) || startIfHoldingUpOthers(window, ticket, now),
+            ticket -> refuse(ticket, Refusal.OVERLOADED));
+        startWaiting(window, now);
+        continues |= !window.line.isEmpty();
+      }
+      isSweepScheduled = continues;
+    }
+    runCallbacks();
+    if (continues) {
+      timer.after(SWEEP_NANOS, this::sweep);
+    }
+  }
+
+  private void runCallbacks() {
+    for (Runnable next = nextCallback(false); next != null; next = nextCallback(true)) {
+      try {
+        next.run();
+      } catch (RuntimeException e) {
+        log.error("a waiting request failed unexpectedly", e);
+      }
+    }
+  }
+
+  private synchronized @Nullable Runnable nextCallback(boolean isRunner) {
+    if (runsCallbacks && !isRunner) {
+      return null;
+    }
+    runsCallbacks = !callbacks.isEmpty();
+    return callbacks.poll();
+  }
+
+  /** Returns whether any request waits, or has just done so. */
+  public synchronized boolean hasWaiting() {
+    return isSweepScheduled;
+  }
+
+  /** Returns how many waiting requests have been refused. */
+  public synchronized long refusedCount() {
+    return refused;
+  }
+
+  public synchronized Backlog backlog() {
+    long now = nanoTime.getAsLong();
+    Map<String, Long> unitsByCaller = new TreeMap<>();
+    int requests = 0;
+    long longestWaitNanos = 0;
+    BitSet groups = new BitSet();
+    for (Window window : windows.values()) {
+      for (QueuedTicket ticket : window.line.all()) {
+        requests++;
+        unitsByCaller.merge(ticket.caller, (long) ticket.demand.units(), Long::sum);
+        if (now - ticket.queuedNanos >= longestWaitNanos) {
+          longestWaitNanos = now - ticket.queuedNanos;
+          groups = ticket.demand.groups();
+        }
+      }
+    }
+    return new Backlog(requests, longestWaitNanos, unitsByCaller, groups);
+  }
+}

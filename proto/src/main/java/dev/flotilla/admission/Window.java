@@ -1,0 +1,127 @@
+package dev.flotilla.admission;
+
+/**
+ * Limits one kind of work in flight to one group, or to one set of groups. While the window is
+ * full, its size follows the latency: it shrinks if requests take longer than a target, and grows
+ * otherwise. The excess then waits in the balancer, where waiting costs nothing.
+ *
+ * <p>A request that waits for a lock or for another group must not keep others out. So only the
+ * requests of the last two <i>generations</i> count, each of which lasts a few usual latencies. If
+ * none of them is answered, they may be slow rather than stuck, so only a few more start as probes.
+ */
+final class Window {
+  /** The least size, which is enough for group commit. */
+  static final int MIN_UNITS = 64;
+
+  static final int FIRST_UNITS = 256;
+  static final int MAX_UNITS = 16_384;
+  static final long INTERVAL_NANOS = 100_000_000L;
+
+  private static final int PROBE_UNITS = 16;
+  private static final long SMALL_TARGET_NANOS = 50_000_000L;
+  private static final long BULK_TARGET_NANOS = 250_000_000L;
+  private static final long MAX_GENERATION_NANOS = 1_000_000_000L;
+  private static final long MAX_BASE_NANOS = 250_000_000L;
+
+  final Demand.Kind kind;
+  final WaitingLine line = new WaitingLine();
+
+  private int limit = FIRST_UNITS;
+  private boolean wasFull;
+
+  private long generation;
+  private long generationStartNanos;
+  private boolean generationHasAnswer;
+  private int currentUnits;
+  private int previousUnits;
+  private int probeUnits;
+
+  /** The least recent latency, which is due to disks and distance rather than to load. */
+  private long baseNanos = MAX_BASE_NANOS;
+
+  private long usualNanos;
+  private long intervalStartNanos;
+  private long latencySumNanos;
+  private int latencies;
+
+  Window(Demand.Kind kind, long nowNanos) {
+    this.kind = kind;
+    this.generationStartNanos = nowNanos;
+    this.intervalStartNanos = nowNanos;
+  }
+
+  int unitsInFlight() {
+    return currentUnits + previousUnits;
+  }
+
+  /** Returns the mean latency of the last interval that had answers. */
+  long usualNanos() {
+    return usualNanos;
+  }
+
+  /** Returns the latency of a request that meets no queue, with a margin. */
+  long unloadedNanos(long wanRttNanos) {
+    return 2 * Math.max(baseNanos, wanRttNanos);
+  }
+
+  /** Returns whether one more request may start. It may exceed the limit by any amount. */
+  boolean hasRoom(long nowNanos, int otherLimit) {
+    long generationNanos = Math.clamp(2 * usualNanos, INTERVAL_NANOS, MAX_GENERATION_NANOS);
+    if (nowNanos - generationStartNanos >= generationNanos) {
+      endGeneration();
+      generationStartNanos = nowNanos;
+    }
+    wasFull |= unitsInFlight() >= limit;
+    return unitsInFlight() < Math.min(limit, otherLimit) + probeUnits;
+  }
+
+  private void endGeneration() {
+    if (!generationHasAnswer && unitsInFlight() > 0) {
+      probeUnits += PROBE_UNITS;
+      return;
+    }
+    generation++;
+    generationHasAnswer = false;
+    probeUnits = 0;
+    previousUnits = currentUnits;
+    currentUnits = 0;
+  }
+
+  void add(Ticket ticket, long nowNanos) {
+    ticket.window = this;
+    ticket.generation = generation;
+    ticket.startedNanos = nowNanos;
+    currentUnits += ticket.demand.units();
+  }
+
+  void remove(Ticket ticket) {
+    ticket.window = null;
+    currentUnits -= ticket.generation == generation ? ticket.demand.units() : 0;
+    previousUnits -= ticket.generation == generation - 1 ? ticket.demand.units() : 0;
+  }
+
+  void recordLatency(long latencyNanos, long wanRttNanos, long nowNanos) {
+    long targetNanos =
+        (kind == Demand.Kind.BULK ? BULK_TARGET_NANOS : SMALL_TARGET_NANOS)
+            + unloadedNanos(wanRttNanos);
+    generationHasAnswer = true;
+    baseNanos = Math.min(baseNanos, latencyNanos);
+    // The cap keeps a few stuck requests from deciding the mean.
+    latencySumNanos += Math.min(latencyNanos, 8 * targetNanos);
+    latencies++;
+    if (nowNanos - intervalStartNanos < Math.max(INTERVAL_NANOS, usualNanos)) {
+      return;
+    }
+    usualNanos = latencySumNanos / latencies;
+    if (wasFull) {
+      double factor = Math.clamp(targetNanos / (usualNanos + 1.0), 0.5, 1.5);
+      limit = Math.clamp(Math.round(limit * factor), MIN_UNITS, MAX_UNITS);
+    }
+    // The base rises slowly, because a leader may move away, or a disk may slow down.
+    baseNanos = Math.min(MAX_BASE_NANOS, baseNanos + baseNanos / 512 + 1);
+    wasFull = false;
+    intervalStartNanos = nowNanos;
+    latencySumNanos = 0;
+    latencies = 0;
+  }
+}

@@ -1,0 +1,104 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.admission.AdmissionQueue;
+import dev.flotilla.admission.Demand;
+import dev.flotilla.admission.Presence;
+import dev.flotilla.admission.QueuedTicket;
+import dev.flotilla.redis.runtime.ClusterTimeouts;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The place of a batch's jobs in the {@link AdmissionQueue}. */
+final class BatchTicket extends QueuedTicket {
+  /** Continues a batch that has waited. It is called on the engine loop. */
+  interface Listener {
+    void onTurn(BatchTicket ticket, long spentNanos, @Nullable Refusal refusal);
+  }
+
+  final Lane lane;
+  final List<Job> jobs;
+  private final LaneContext context;
+  private final Listener listener;
+  final long createdNanos;
+
+  /** Whether a job of another connection waits with the first job, or behind it. */
+  private volatile boolean isShared;
+
+  /** Whether a job of another connection waits behind the batch. */
+  private volatile boolean isFollowed;
+
+  BatchTicket(LaneContext context, Lane lane, List<Job> jobs, Listener listener) {
+    super(
+        demandOf(context, jobs),
+        jobs.getFirst().source.caller,
+        ClusterTimeouts.timeoutNanos(context.router),
+        /* hasDeadline= */ false);
+    this.context = context;
+    this.lane = lane;
+    this.jobs = jobs;
+    this.listener = listener;
+    this.createdNanos = context.nanoTime();
+    this.isShared = jobs.stream().anyMatch(this::isOfOtherConnection);
+  }
+
+  private boolean isOfOtherConnection(Job job) {
+    return !job.source.equals(jobs.getFirst().source);
+  }
+
+  void onFollowedBy(Job job) {
+    if (isOfOtherConnection(job)) {
+      isShared = true;
+      isFollowed = true;
+    }
+  }
+
+  @Override
+  protected boolean holdsUpOthers() {
+    return isShared && demand.groups().cardinality() > 1;
+  }
+
+  private static Demand demandOf(LaneContext context, List<Job> jobs) {
+    BitSet groups = new BitSet();
+    Object batchToken = new Object();
+    int keys = 0;
+    long bytes = 0;
+    boolean writes = false;
+    boolean isBulk = false;
+    for (Job job : jobs) {
+      for (Lane.Assignment key : job.assignments) {
+        if (key.countOnceFor(batchToken)) {
+          groups.set(context.groupOf(key.key));
+          // A worker that waits for many queues pops from only one.
+          keys += job.mayBlock() ? 0 : 1;
+        }
+      }
+      bytes += job.mayBlock() ? 0 : job.bytes;
+      writes |= job.mayWrite();
+      isBulk |= job.source.hasLongPipeline;
+    }
+    // The commands of many clients on a hot key are no bulk work, however many bytes they have.
+    Demand demand = Demand.of(groups, writes, keys, bytes, jobs.size());
+    return isBulk ? demand.asBulk() : demand;
+  }
+
+  @Override
+  protected Presence presence() {
+    Presence best = isFollowed ? Presence.WAITING : Presence.GAVE_UP;
+    for (Job job : jobs) {
+      Presence presence = job.source.presence();
+      best = presence.compareTo(best) < 0 ? presence : best;
+    }
+    return best;
+  }
+
+  @Override
+  protected void start(long spentNanos) {
+    context.environment.loop().execute(() -> listener.onTurn(this, spentNanos, null));
+  }
+
+  @Override
+  protected void refuse(Refusal refusal) {
+    context.environment.loop().execute(() -> listener.onTurn(this, 0, refusal));
+  }
+}

@@ -1,0 +1,44 @@
+package dev.flotilla.simulation;
+
+import static org.assertj.core.api.Assertions.assertThatNoException;
+
+import ch.qos.logback.classic.Level;
+import ch.qos.logback.classic.Logger;
+import dev.flotilla.simulation.redis.OverloadRuns;
+import java.util.List;
+import java.util.function.LongConsumer;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.slf4j.LoggerFactory;
+
+/** Simulations of overload. {@code -Dflotilla.overload.seeds=20} runs more. */
+@Tag("slow")
+final class OverloadSimulationTest {
+  private static final long SEEDS = Long.getLong("flotilla.overload.seeds", 1);
+
+  @BeforeAll
+  static void silenceTheNodes() {
+    ((Logger) LoggerFactory.getLogger("dev.flotilla")).setLevel(Level.OFF);
+  }
+
+  static List<Named<LongConsumer>> runs() {
+    return List.of(
+        Named.of("three times the capacity", OverloadRuns::tripledLoad),
+        Named.of("a patient crowd", OverloadRuns::patientCrowd),
+        Named.of("a bulk load", OverloadRuns::bulkLoad),
+        Named.of("a slow leader", BackpressureRuns::slowLeader),
+        Named.of("slow followers", BackpressureRuns::slowFollowers));
+  }
+
+  @ParameterizedTest
+  @MethodSource("runs")
+  void aBusyClusterIsSlowButNotBroken(LongConsumer run) {
+    for (long i = 1; i <= SEEDS; i++) {
+      long seed = i;
+      assertThatNoException().as("seed %d", seed).isThrownBy(() -> run.accept(seed));
+    }
+  }
+}
