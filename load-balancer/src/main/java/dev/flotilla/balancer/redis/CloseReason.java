@@ -33,7 +33,7 @@ enum CloseReason {
    */
   NO_CAPACITY(
       DropReason.MEMORY,
-      "a command that it cannot do without got no memory, or no place among the operations in flight"),
+      "a command that it cannot do without got no memory"),
   NO_LOGIN(DropReason.UNAUTHENTICATED, "it was not logged in for 30 seconds"),
   LOGIN_ENDED(DropReason.UNAUTHENTICATED, "its token was revoked or expired while it was blocked"),
   CHANNEL_ACCESS_LOST(DropReason.UNAUTHENTICATED, "it may no longer read one of its channels"),

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param sentinel the options of the port that emulates Redis Sentinel, which requires the main
  *     port, or null if it is disabled
  * @param anonymousSentinel whether the Sentinel port answers unauthenticated clients
- * @param maxConnections the limit for all ports together, of which one address may use a quarter
+ * @param maxConnections the limit for all ports together, of which one address may use only a part
  *     unless it is a trusted proxy
  * @param legacyInfo whether INFO, as in release 0.5, announces Redis 7.2, counts all keys as {@code
  *     db0}, and ignores storage quotas in its memory figures

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.admission;
 
+import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
@@ -13,6 +14,8 @@ import java.util.concurrent.CompletableFuture;
 
 /** A stub service without groups, for tests that execute no key operations. */
 public class NoGroups implements KvService {
+  private static final SlotTable SLOTS = Ring.table(List.of(new RingGroup(1, "g1", 1)), 1);
+
   @Override
   public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
     throw new AssertionError("no operation is expected");
@@ -25,6 +28,6 @@ public class NoGroups implements KvService {
 
   @Override
   public Layout layout() {
-    return new Layout("test", Ring.table(List.of(new RingGroup(1, "g1", 1)), 1), groups());
+    return new Layout("test", SLOTS, groups());
   }
 }

@@ -196,13 +196,14 @@ final class ConnectionEndTest {
   @Test
   void aSubscriptionThatIsRefusedForOverloadGetsNoReply() throws Exception {
     RespSocket client = port.connect();
-    port.takeMemory();
+    Runnable giveBack = port.takeMemory();
     Future<String> reply = threads.submit(() -> client.call("SUBSCRIBE " + "a".repeat(400_000)));
     await(() -> {
       port.pass(1);
       return reply.isDone();
     });
     assertThat(reply.get()).isEqualTo(CLOSED);
+    giveBack.run();
   }
 
   /** go-redis and redis-py would send the answered part of the pipeline again. */

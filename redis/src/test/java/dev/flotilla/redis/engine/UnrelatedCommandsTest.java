@@ -129,8 +129,8 @@ class UnrelatedCommandsTest {
     String healthy = groups.keyIn(2, "healthy");
     groups.set(1, Trouble.DOWN);
     sendEach(
-        1_000, i -> "MSET %s 1 %s 1".formatted(groups.keyIn(1, i + ":"), groups.keyIn(2, i + ":")));
-    send("MSET " + locked + " 1 " + healthy + " 1");
+        1_000, i -> "RENAME %s %s".formatted(groups.keyIn(1, i + ":"), groups.keyIn(2, i + ":")));
+    send("RENAME " + locked + " " + healthy);
     redis.advance(Duration.ofMillis(1));
 
     Client alone = send("INCR " + healthy);

@@ -54,7 +54,7 @@ final class RedisLimitsIT {
 
   @BeforeAll
   static void start() throws IOException {
-    // One client address may use only a quarter of the connection limit.
+    // One client address may use only a part of the connection limit.
     cluster =
         RedisCluster.start(
             RedisCluster.describe(temp, 1).with("limits: {redis-connections: 50000}"));
