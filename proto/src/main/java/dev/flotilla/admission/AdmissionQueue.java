@@ -146,6 +146,11 @@ public final class AdmissionQueue {
     return bulkLimit.units(nanoTime.getAsLong());
   }
 
+  /** Returns whether small requests have run in the last second, to which bulk work must yield. */
+  public boolean hasSmallRequests() {
+    return bulkUnits() < Window.MAX_UNITS;
+  }
+
   private Window windowOf(Demand demand, long now) {
     BitSet groups = demand.groups();
     int set = groups.cardinality() > 1 ? -1 - numberOf(groups) : groups.length();

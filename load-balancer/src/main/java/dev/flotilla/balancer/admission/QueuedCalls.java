@@ -64,11 +64,12 @@ public final class QueuedCalls {
     int maxUnits = permit.admission.queue().bulkUnits();
     for (KvRequest request : requests) {
       Demand demand = demandOf(permit, List.of(request));
-      Part part = open.computeIfAbsent(demand.groups(), _ -> new Part(answers.size()));
+      // Numbered requests stay in sequence, because their numbers follow from their positions.
+      BitSet groups = options.identity() == null ? demand.groups() : new BitSet();
+      Part part = open.computeIfAbsent(groups, _ -> new Part(answers.size()));
       answers.add(part.add(request, demand.units()));
-      // Numbered requests are sent individually, each with its own number.
-      if (part.units >= maxUnits || options.identity() != null) {
-        open.remove(demand.groups());
+      if (part.units >= maxUnits) {
+        open.remove(groups);
         part.send(permit, options);
       }
     }

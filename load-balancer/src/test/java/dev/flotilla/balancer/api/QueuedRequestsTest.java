@@ -44,7 +44,7 @@ final class QueuedRequestsTest {
   void aRequestAndABatchStartWhenThereIsRoom() throws Exception {
     CompletableFuture<KvAnswer> single = permit.execute(put("a"), CallOptions.DEFAULT);
     var batch = permit.executeAll(List.of(put("b"), put("c")), CallOptions.DEFAULT);
-    assertThat(gate.queue().backlog().requests()).isEqualTo(3);
+    assertThat(gate.queue().backlog().requests()).isEqualTo(2);
 
     held.complete(WRITTEN);
 

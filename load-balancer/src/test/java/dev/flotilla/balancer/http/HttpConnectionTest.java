@@ -245,7 +245,8 @@ final class HttpConnectionTest {
   @Test
   void whatACallerHoldsIsFreeWhenItLeaves() {
     send(HEAD + "500000\r\n\r\n" + "x".repeat(400_000));
-    assertThat(gate.memoryBytes()).isEqualTo(800_000);
+    assertThat(gate.memoryBytes())
+        .isEqualTo(Permit.COPIES * (400_000L - AdmissionControl.SMALL_BYTES));
     channel.close();
     assertThat(gate.memoryBytes()).isZero();
   }

@@ -18,6 +18,7 @@ import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.view.JobLimits;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -50,6 +51,9 @@ final class BatchProcessor {
    * would lose most races against the writers of its keys.
    */
   private static final long MAX_CONTENDED_BYTES = 2 << 20;
+
+  /** A group applies its part of an ordinary commit in one step, but a large job's in many. */
+  private static final int MAX_KEYS_BESIDE_OTHERS = 4_096;
 
   private static final Logger LOG = LoggerFactory.getLogger(BatchProcessor.class);
 
@@ -170,7 +174,8 @@ final class BatchProcessor {
       finish();
       return;
     }
-    if (size() == 1 && batch.jobs().getFirst().keys.size() > TxnLimits.MAX_OPS && runAsLargeJob()) {
+    int keys = size() == 1 ? batch.jobs().getFirst().keys.size() : 0;
+    if ((keys > TxnLimits.MAX_OPS || delaysOthers(keys)) && runAsLargeJob()) {
       return;
     }
     // A first attempt that may write can speculate: it uses possibly stale cached records, and its
@@ -186,6 +191,14 @@ final class BatchProcessor {
     }
     lastReads = reader.reads;
     read(reader);
+  }
+
+  /** Returns whether one commit of so many keys would hold up the groups' other clients. */
+  private boolean delaysOthers(int keys) {
+    return keys > MAX_KEYS_BESIDE_OTHERS
+        && batch.anyJob(job -> job.mayWrite() && !job.mayBlock())
+        && context.hasLargeTransactions()
+        && context.environment.admission().hasSmallRequests();
   }
 
   /** Retries the first jobs. {@code keepOnly} returns the others to the lane. */
@@ -355,8 +368,8 @@ final class BatchProcessor {
     }
     String limitError =
         plan.limitError(context.maxTxnBytes(), context.largeJobOptions.maxOrdinaryRecords());
-    if (limitError != null) {
-      shrinkOrReject(limitError);
+    if (limitError != null || (plan.writes() && delaysOthers(plan.ops().size()))) {
+      shrinkOrReject(Objects.requireNonNullElse(limitError, EngineErrors.TOO_MANY_KEYS));
     } else if (run.workspace.reads.isSpeculative() && !plan.writes()) {
       attempt();
     } else if (plan.needsNoRequest()) {

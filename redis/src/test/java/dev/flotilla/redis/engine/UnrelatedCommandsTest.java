@@ -2,6 +2,7 @@ package dev.flotilla.redis.engine;
 
 import static dev.flotilla.redis.resp.Reply.OK;
 import static dev.flotilla.redis.resp.Reply.integer;
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
@@ -151,6 +152,22 @@ class UnrelatedCommandsTest {
         .forEach(Client::await);
 
     assertThat(redis.balancer().batches - before).isEqualTo(1);
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aWriteOfManyKeysTakesShortStepsOnlyBesideOtherClients(boolean hasOthers) {
+    for (int i = 0; hasOthers && i < 4; i++) {
+      redis.run("INCR " + other);
+      redis.advance(Duration.ofMillis(100));
+    }
+    groups.recording = true;
+
+    String pairs = IntStream.range(0, 5_000).mapToObj(i -> " k" + i + " v").collect(joining());
+    assertThat(redis.run("MSET" + pairs)).isEqualTo(OK);
+
+    assertThat(groups.commands.stream().anyMatch(command -> command.hasLargeStep()))
+        .isEqualTo(hasOthers);
   }
 
   @Test
