@@ -28,6 +28,7 @@ public final class AdmissionQueue {
   public static final long MAX_WAIT_NANOS = 60_000_000_000L;
 
   static final long SWEEP_NANOS = 25_000_000L;
+  private static final int ABANDONED_PER_SWEEP = 2;
 
   /** The silence after which a refusal blames the group rather than the load. */
   private static final long DOWN_NANOS = 500_000_000L;
@@ -102,7 +103,7 @@ public final class AdmissionQueue {
     boolean schedulesSweep;
     synchronized (this) {
       Window window = windowOf(ticket.demand, now);
-      if (tryAdmit(window, ticket, now)) {
+      if (ticket.presence() != Presence.GAVE_UP && tryAdmit(window, ticket, now)) {
         return true;
       }
       ticket.queuedNanos = now;
@@ -133,7 +134,7 @@ public final class AdmissionQueue {
       if (isAnswered) {
         recordAnswer(window, ticket, rttNanos, now);
       }
-      if (window.line.isEmpty()) {
+      if (!window.line.hasTurns()) {
         return;
       }
       startWaiting(window, now);
@@ -171,7 +172,7 @@ public final class AdmissionQueue {
   }
 
   private boolean tryAdmit(Window window, Ticket ticket, long now) {
-    boolean isAdmitted = hasRoom(window, now) && window.line.isEmpty();
+    boolean isAdmitted = hasRoom(window, now) && !window.line.hasTurns();
     if (isAdmitted) {
       admit(window, ticket, now);
     }
@@ -223,9 +224,22 @@ public final class AdmissionQueue {
   }
 
   private void startWaiting(Window window, long now) {
-    while (!window.line.isEmpty() && hasRoom(window, now)) {
+    while (window.line.hasTurns() && hasRoom(window, now)) {
       QueuedTicket ticket = window.line.next(now);
-      if (!refuseIfExpired(window, ticket, now)) {
+      if (ticket != null && !refuseIfExpired(window, ticket, now)) {
+        start(window, ticket, now);
+      }
+    }
+  }
+
+  /**
+   * Starts a few requests of clients that have given up. More would keep a balancer too busy to
+   * reach the new connections of those clients in time, and they would give up again.
+   */
+  private void startAbandoned(Window window, long now) {
+    for (int i = 0; i < ABANDONED_PER_SWEEP && hasRoom(window, now); i++) {
+      QueuedTicket ticket = window.line.nextAbandoned();
+      if (ticket != null && !refuseIfExpired(window, ticket, now)) {
         start(window, ticket, now);
       }
     }
@@ -272,6 +286,7 @@ public final class AdmissionQueue {
                 refuseIfExpired(window, ticket, now) || startIfHoldingUpOthers(window, ticket, now),
             ticket -> refuse(ticket, Refusal.OVERLOADED));
         startWaiting(window, now);
+        startAbandoned(window, now);
         continues |= !window.line.isEmpty();
       }
       isSweepScheduled = continues;
@@ -298,11 +313,6 @@ public final class AdmissionQueue {
     }
     runsCallbacks = !callbacks.isEmpty();
     return callbacks.poll();
-  }
-
-  /** Returns whether any request waits, or has just done so. */
-  public synchronized boolean hasWaiting() {
-    return isSweepScheduled;
   }
 
   /** Returns how many waiting requests have been refused. */

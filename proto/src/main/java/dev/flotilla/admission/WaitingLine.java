@@ -9,6 +9,7 @@ import java.util.Map;
 import java.util.SequencedMap;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The requests that wait for one {@link Window}. Callers take turns, and each caller's requests
@@ -19,7 +20,7 @@ import java.util.function.Predicate;
  * oldest, so that its patient clients do not starve.
  */
 final class WaitingLine {
-  /** The most requests that are kept for one caller's clients that have given up. */
+  /** The most requests that are kept for clients that have given up. */
   static final int MAX_ABANDONED = 128;
 
   /**
@@ -32,11 +33,10 @@ final class WaitingLine {
   private static final int TURNS_PER_OLDEST = 4;
   private static final int TURNS_PER_CLOSED = 8;
 
-  /** The waiting requests of one caller, by their clients' {@link Presence}. */
-  private static final class CallerLine {
+  /** The requests of one caller's clients that still wait, or that have sent and closed. */
+  private final class CallerLine {
     final Deque<QueuedTicket> waiting = new ArrayDeque<>();
     final Deque<QueuedTicket> closed = new ArrayDeque<>(1);
-    final Deque<QueuedTicket> abandoned = new ArrayDeque<>(1);
     long newestFirstUntilNanos;
     int turns;
 
@@ -44,8 +44,8 @@ final class WaitingLine {
       newestFirstUntilNanos = nowNanos;
     }
 
-    int size() {
-      return waiting.size() + closed.size() + abandoned.size();
+    boolean isEmpty() {
+      return waiting.isEmpty() && closed.isEmpty();
     }
 
     /** Moves a request aside if its client has left, and returns whether it has. */
@@ -61,7 +61,7 @@ final class WaitingLine {
       return presence != Presence.WAITING;
     }
 
-    QueuedTicket next(long nowNanos) {
+    @Nullable QueuedTicket next(long nowNanos) {
       turns++;
       boolean takesNewest = nowNanos - newestFirstUntilNanos < 0 && turns % TURNS_PER_OLDEST != 1;
       while (!waiting.isEmpty() && (closed.isEmpty() || turns % TURNS_PER_CLOSED != 0)) {
@@ -70,26 +70,38 @@ final class WaitingLine {
           return ticket;
         }
       }
-      return closed.isEmpty() ? abandoned.removeFirst() : closed.removeFirst();
+      return closed.pollFirst();
     }
   }
 
   /** The callers that have waiting requests, in the order of their turns. */
   private final SequencedMap<String, CallerLine> callers = new LinkedHashMap<>();
 
+  /** The requests of clients that have given up, which get no turn. */
+  private final Deque<QueuedTicket> abandoned = new ArrayDeque<>();
+
+  /** Returns whether any request waits for its turn. */
+  boolean hasTurns() {
+    return !callers.isEmpty();
+  }
+
   boolean isEmpty() {
-    return callers.isEmpty();
+    return callers.isEmpty() && abandoned.isEmpty();
+  }
+
+  @Nullable QueuedTicket nextAbandoned() {
+    return abandoned.pollFirst();
   }
 
   void add(QueuedTicket ticket, long nowNanos) {
     callers.computeIfAbsent(ticket.caller, unused -> new CallerLine(nowNanos)).waiting.add(ticket);
   }
 
-  /** Removes the request whose turn it is. The line must not be empty. */
-  QueuedTicket next(long nowNanos) {
+  /** Gives the next caller its turn, and returns its request, or null if its clients have left. */
+  @Nullable QueuedTicket next(long nowNanos) {
     Map.Entry<String, CallerLine> first = callers.pollFirstEntry();
     QueuedTicket ticket = first.getValue().next(nowNanos);
-    if (first.getValue().size() > 0) {
+    if (!first.getValue().isEmpty()) {
       callers.putLast(first.getKey(), first.getValue());
     }
     return ticket;
@@ -107,16 +119,16 @@ final class WaitingLine {
       removeOnce(
           line.waiting, ticket -> endsWait.test(ticket) || line.setAsideIfLeft(ticket, nowNanos));
       removeOnce(line.closed, endsWait);
-      while (line.abandoned.size() > MAX_ABANDONED
-          || (!line.abandoned.isEmpty()
-              && nowNanos - line.abandoned.getFirst().abandonedNanos >= ABANDONED_NANOS)) {
-        refuse.accept(line.abandoned.removeFirst());
-      }
       if (line.waiting.size() < before && hasDeadlines(line)) {
         line.newestFirstUntilNanos = nowNanos + NEWEST_FIRST_NANOS;
       }
     }
-    callers.values().removeIf(line -> line.size() == 0);
+    while (abandoned.size() > MAX_ABANDONED
+        || (!abandoned.isEmpty()
+            && nowNanos - abandoned.getFirst().abandonedNanos >= ABANDONED_NANOS)) {
+      refuse.accept(abandoned.removeFirst());
+    }
+    callers.values().removeIf(CallerLine::isEmpty);
   }
 
   private static boolean hasDeadlines(CallerLine line) {
@@ -134,11 +146,10 @@ final class WaitingLine {
   }
 
   List<QueuedTicket> all() {
-    List<QueuedTicket> all = new ArrayList<>();
+    List<QueuedTicket> all = new ArrayList<>(abandoned);
     for (CallerLine line : callers.values()) {
       all.addAll(line.waiting);
       all.addAll(line.closed);
-      all.addAll(line.abandoned);
     }
     return all;
   }

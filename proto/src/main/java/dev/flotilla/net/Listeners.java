@@ -10,7 +10,7 @@ import io.netty.channel.ServerChannelRecvByteBufAllocator;
 public final class Listeners {
   public static final int BACKLOG = 4_096;
 
-  private static final int ACCEPTS_PER_ITERATION = 64;
+  private static final int ACCEPTS_PER_ITERATION = 1_024;
 
   private Listeners() {}
 

@@ -179,7 +179,7 @@ class AdmissionQueueTest {
 
     assertThat(all.getLast().refusal).isEqualTo(Refusal.NO_PROGRESS);
     assertThat(all).allMatch(request -> request.hasStarted == (request.refusal == null));
-    assertThat(queue.hasWaiting()).isFalse();
+    assertThat(queue.backlog().requests()).isZero();
   }
 
   @Test
@@ -240,7 +240,10 @@ class AdmissionQueueTest {
     Request abandoned = submit(WRITE, "app");
     abandoned.presence = Presence.GAVE_UP;
     Request waiting = submit(WRITE, "app");
-    assertThat(List.of(answerOne(), answerOne())).containsExactly(waiting, abandoned);
+    assertThat(answerOne()).isSameAs(waiting);
+    answerOne();
+    pass(25);
+    assertThat(abandoned.hasStarted).isTrue();
 
     Request late = submit(WRITE, "app");
     late.presence = Presence.GAVE_UP;
@@ -249,6 +252,20 @@ class AdmissionQueueTest {
 
     assertThat(late.hasStarted).isFalse();
     assertThat(late.refusal).isEqualTo(Refusal.OVERLOADED);
+  }
+
+  @Test
+  void requestsWhoseClientsAreGoneOnArrivalStartSlowlyAndDelayNobody() {
+    for (int i = 0; i < 100; i++) {
+      Request request = new Request(WRITE, "app", TIMEOUT_NANOS, false);
+      request.presence = Presence.GAVE_UP;
+      request.submit();
+    }
+
+    pass(100);
+
+    assertThat(running).hasSize(8);
+    assertThat(submit(WRITE, "app").hasStarted).isTrue();
   }
 
   @Test

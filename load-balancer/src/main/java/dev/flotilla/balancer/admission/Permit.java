@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.admission;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.balancer.load.OperationRecorder;
@@ -143,14 +142,6 @@ public final class Permit implements AutoCloseable {
     }
     long missing = COPIES * (receivedBytes - AdmissionControl.SMALL_BYTES) - bodyMemory().bytes();
     return missing <= 0 || bodyMemory().tryAdd(missing);
-  }
-
-  /** Reserves a whole body while requests are queued. Returns null unless that means waiting. */
-  public @Nullable CompletableFuture<?> reserveBodyInTurn(int bytes) {
-    int large = bytes - AdmissionControl.SMALL_BYTES;
-    return large <= 0 || !admission.queue().hasWaiting() || tryReserve(large)
-        ? null
-        : reserve(large, AdmissionQueue.MAX_WAIT_NANOS);
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.http;
 
+import dev.flotilla.admission.AdmissionQueue;
 import dev.flotilla.admission.Presence;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.AdmissionControl;
@@ -7,6 +8,7 @@ import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.client.routing.TraceParent;
+import dev.flotilla.memory.Account;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
@@ -160,15 +162,22 @@ public final class WebRequest {
   }
 
   /**
-   * Returns null if the next chunk may be {@linkplain #add added} now. While a caller's queued
-   * requests fill its memory, a large body waits in its socket until there is room for all of it.
+   * Returns null if the next chunk may be {@linkplain #add added} now. Once half of its caller's
+   * memory is in use, a large body waits in its socket until there is room for all the rest. Partly
+   * received bodies thus never fill the memory, in which case they would wait for each other.
    */
   @Nullable CompletableFuture<?> awaitMemory(int chunkBytes) {
-    if (hasAwaitedMemory || received + chunkBytes <= AdmissionControl.SMALL_BYTES) {
+    if (hasAwaitedMemory
+        || received + chunkBytes <= AdmissionControl.SMALL_BYTES
+        || permit.bodyMemory().available()
+            > permit.pool().plan().callerLimit(Account.REQUESTS) / 2) {
       return null;
     }
     hasAwaitedMemory = true;
-    return head.headers().contains("X-Timeout") ? null : permit.reserveBodyInTurn(contentLength);
+    int rest = contentLength - Math.max(received, AdmissionControl.SMALL_BYTES);
+    return rest <= 0 || permit.tryReserve(rest) || head.headers().contains("X-Timeout")
+        ? null
+        : permit.reserve(rest, AdmissionQueue.MAX_WAIT_NANOS);
   }
 
   /**

@@ -1,6 +1,7 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.admission.AdmissionControl;
+import dev.flotilla.net.AcceptQueue;
 import dev.flotilla.net.Listeners;
 import dev.flotilla.net.Network;
 import dev.flotilla.tls.Credentials;
@@ -80,6 +81,7 @@ public final class WebServer implements AutoCloseable {
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.SO_BACKLOG, Listeners.BACKLOG)
             .option(ChannelOption.RECVBUF_ALLOCATOR, Listeners.acceptInBatches())
+            .handler(new AcceptQueue())
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childHandler(
                 new ChannelInitializer<>() {

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import dev.flotilla.balancer.cache.CacheLoop;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.control.balancers.BalancerMembership;
+import dev.flotilla.net.AcceptQueue;
 import dev.flotilla.net.Listeners;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.task.PeriodicTask;
@@ -200,6 +201,7 @@ public final class RedisPort implements AutoCloseable {
       throw new IOException(
           "cannot listen on " + listen.host() + ":" + listen.port(), bound.cause());
     }
+    bound.channel().pipeline().addFirst(new AcceptQueue());
     return bound.channel();
   }
 

@@ -9,10 +9,6 @@ import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.balancer.http.Routes.Route;
-import dev.flotilla.client.routing.CallOptions;
-import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -72,22 +68,10 @@ final class HttpConnectionTest {
   }
 
   @Test
-  void aLargeBodyWaitsForTheMemoryOfQueuedRequests() {
-    KvService silent =
-        new NoGroups() {
-          @Override
-          public CompletableFuture<KvAnswer> execute(KvRequest request, CallOptions options) {
-            return new CompletableFuture<>();
-          }
-        };
-    AdmissionControl busy = TestGates.open(silent, TestGates.LIMITS, new SimpleMeterRegistry());
+  void aLargeBodyWaitsForMemory() {
+    AdmissionControl busy =
+        TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
     Permit other = busy.tryAdmit(busy.connect("other"));
-    for (int i = 0; i < 5_000; i++) {
-      var _ =
-          other.execute(
-              KvRequest.Read.ofValue(new byte[1], 1, KvRequest.Consistency.LINEARIZABLE),
-              CallOptions.DEFAULT);
-    }
     other.bodyMemory().resize(busy.memory().plan().limit(Account.REQUESTS));
     try (TestConnection client = new TestConnection(routes, busy)) {
       client.send(HEAD + "100000\r\n\r\n" + "x".repeat(100_000));

@@ -1,0 +1,132 @@
+package dev.flotilla.net;
+
+import dev.flotilla.admission.Presence;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelInboundHandlerAdapter;
+import io.netty.channel.epoll.EpollSocketChannel;
+import io.netty.channel.epoll.EpollTcpInfo;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Function;
+
+/**
+ * A listening socket's handler, which passes on only a few new connections in each iteration of the
+ * event loop, so that a storm of reconnects does not delay the established ones. A connection whose
+ * client gives up meanwhile is closed unread, which is cheap. After that the newest mostly go
+ * first, because the kernel's order would let every client time out just before its turn.
+ */
+public final class AcceptQueue extends ChannelInboundHandlerAdapter {
+  static final int PER_ITERATION = 16;
+  private static final int TURNS_PER_OLDEST = 4;
+  private static final int TCP_CLOSE_WAIT = 8;
+
+  /** Accepted connections, oldest first. They are not registered with an event loop yet. */
+  private final Deque<Channel> waiting = new ArrayDeque<>();
+
+  /** Those whose clients have sent and closed. */
+  private final Deque<Channel> closed = new ArrayDeque<>();
+
+  private final Function<Channel, Presence> presences;
+  private boolean isScheduled;
+  private boolean isFull;
+
+  /** Whether a client has given up since the queue was last empty. */
+  private boolean takesNewest;
+
+  public AcceptQueue() {
+    this(AcceptQueue::presenceOf);
+  }
+
+  AcceptQueue(Function<Channel, Presence> presences) {
+    this.presences = presences;
+  }
+
+  /**
+   * Returns the presence of a client to which nothing was sent yet. The kernel knows how long after
+   * its last data it closed, however late the connection is read.
+   */
+  public static Presence presenceOf(Channel connection) {
+    if (!(connection instanceof EpollSocketChannel socket) || !socket.isOpen()) {
+      return Presence.WAITING;
+    }
+    try {
+      EpollTcpInfo info = socket.tcpInfo();
+      long silentNanos = TimeUnit.MILLISECONDS.toNanos(info.lastDataRecv() - info.lastAckRecv());
+      return info.state() == TCP_CLOSE_WAIT ? Presence.afterClosing(silentNanos) : Presence.WAITING;
+    } catch (ChannelException unused) {
+      return Presence.WAITING;
+    }
+  }
+
+  @Override
+  public void channelRead(ChannelHandlerContext context, Object accepted) {
+    waiting.add((Channel) accepted);
+    if (size() >= Listeners.BACKLOG) {
+      isFull = true;
+      context.channel().config().setAutoRead(false);
+    }
+  }
+
+  @Override
+  public void channelReadComplete(ChannelHandlerContext context) {
+    if (!isScheduled) {
+      passOn(context);
+    }
+    context.fireChannelReadComplete();
+  }
+
+  private int size() {
+    return waiting.size() + closed.size();
+  }
+
+  private void passOn(ChannelHandlerContext context) {
+    for (int turn = 0; turn < PER_ITERATION && size() > 0; turn++) {
+      boolean takesOldest = !takesNewest || turn % TURNS_PER_OLDEST == 0;
+      if (takesOldest) {
+        removeDeparted();
+      }
+      if (waiting.isEmpty() || (turn % TURNS_PER_OLDEST == 1 && !closed.isEmpty())) {
+        context.fireChannelRead(closed.removeFirst());
+      } else {
+        context.fireChannelRead(takesOldest ? waiting.removeFirst() : waiting.removeLast());
+      }
+    }
+    if (isFull && size() < Listeners.BACKLOG) {
+      isFull = false;
+      context.channel().config().setAutoRead(true);
+    }
+    isScheduled = size() > 0;
+    takesNewest &= isScheduled;
+    if (isScheduled) {
+      // A scheduled task runs only after the next poll of the sockets.
+      var unused = context.executor().schedule(() -> passOn(context), 0, TimeUnit.NANOSECONDS);
+    }
+  }
+
+  /** Removes the oldest connections whose clients have left, unless the queue is short. */
+  private void removeDeparted() {
+    while (waiting.size() > PER_ITERATION) {
+      Presence presence = presences.apply(waiting.getFirst());
+      if (presence == Presence.WAITING) {
+        return;
+      } else if (presence == Presence.SENT_AND_CLOSED) {
+        closed.add(waiting.removeFirst());
+      } else {
+        waiting.removeFirst().unsafe().closeForcibly();
+        takesNewest = true;
+      }
+    }
+  }
+
+  @Override
+  public void channelInactive(ChannelHandlerContext context) {
+    waiting.addAll(closed);
+    waiting.forEach(connection -> connection.unsafe().closeForcibly());
+    waiting.clear();
+    closed.clear();
+    context.fireChannelInactive();
+  }
+}
