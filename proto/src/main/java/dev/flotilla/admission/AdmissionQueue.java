@@ -156,7 +156,7 @@ public final class AdmissionQueue {
     BitSet groups = demand.groups();
     int set = groups.cardinality() > 1 ? -1 - numberOf(groups) : groups.length();
     return windows.computeIfAbsent(
-        set * KINDS + demand.kind().ordinal(), unused -> new Window(demand.kind(), now));
+        set * KINDS + demand.kind().ordinal(), unused -> new Window(demand, now));
   }
 
   private int numberOf(BitSet groups) {

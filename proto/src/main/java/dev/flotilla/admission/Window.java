@@ -26,7 +26,7 @@ final class Window {
   final Demand.Kind kind;
   final WaitingLine line = new WaitingLine();
 
-  private int limit = FIRST_UNITS;
+  private int limit;
   private boolean wasFull;
 
   private long generation;
@@ -44,8 +44,11 @@ final class Window {
   private long latencySumNanos;
   private int latencies;
 
-  Window(Demand.Kind kind, long nowNanos) {
-    this.kind = kind;
+  Window(Demand first, long nowNanos) {
+    this.kind = first.kind();
+    // Short pipelines over several groups share commits, so each of their keys costs less.
+    boolean sharesCommits = kind == Demand.Kind.WRITE && first.groups().cardinality() > 1;
+    this.limit = sharesCommits ? 4 * FIRST_UNITS : FIRST_UNITS;
     this.generationStartNanos = nowNanos;
     this.intervalStartNanos = nowNanos;
   }

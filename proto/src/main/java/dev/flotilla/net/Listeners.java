@@ -10,7 +10,11 @@ import io.netty.channel.ServerChannelRecvByteBufAllocator;
 public final class Listeners {
   public static final int BACKLOG = 4_096;
 
-  private static final int ACCEPTS_PER_ITERATION = 1_024;
+  /** The accepts in one iteration, for a listener that serves each connection at once. */
+  static final int DIRECT_ACCEPTS = 32;
+
+  /** The same for a listener with an {@link AcceptQueue}. */
+  public static final int QUEUED_ACCEPTS = 1_024;
 
   private Listeners() {}
 
@@ -18,9 +22,9 @@ public final class Listeners {
    * Returns the allocator with which an event loop accepts many connections in one iteration. With
    * epoll, Netty's default accepts only one, however long an iteration takes.
    */
-  public static RecvByteBufAllocator acceptInBatches() {
+  public static RecvByteBufAllocator acceptInBatches(int connections) {
     return new ServerChannelRecvByteBufAllocator()
         .respectMaybeMoreData(false)
-        .maxMessagesPerRead(ACCEPTS_PER_ITERATION);
+        .maxMessagesPerRead(connections);
   }
 }

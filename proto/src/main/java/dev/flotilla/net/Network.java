@@ -269,7 +269,9 @@ public final class Network implements AutoCloseable {
             .maxRstFramesPerWindow(MAX_RESETS, RESET_WINDOW_SECONDS)
             .flowControlWindow(FLOW_CONTROL_WINDOW_BYTES)
             .withOption(ChannelOption.SO_BACKLOG, Listeners.BACKLOG)
-            .withOption(ChannelOption.RECVBUF_ALLOCATOR, Listeners.acceptInBatches())
+            .withOption(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                Listeners.acceptInBatches(Listeners.DIRECT_ACCEPTS))
             .permitKeepAliveWithoutCalls(true)
             .permitKeepAliveTime(1, TimeUnit.SECONDS)
             .keepAliveTime(SERVER_PING_SECONDS, TimeUnit.SECONDS)

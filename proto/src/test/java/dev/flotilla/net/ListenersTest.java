@@ -88,7 +88,9 @@ class ListenersTest {
                   Epoll.isAvailable()
                       ? EpollServerSocketChannel.class
                       : NioServerSocketChannel.class)
-              .option(ChannelOption.RECVBUF_ALLOCATOR, Listeners.acceptInBatches())
+              .option(
+                  ChannelOption.RECVBUF_ALLOCATOR,
+                  Listeners.acceptInBatches(Listeners.QUEUED_ACCEPTS))
               .option(ChannelOption.AUTO_READ, false)
               .handler(new Counter())
               .childHandler(new ChannelInboundHandlerAdapter())

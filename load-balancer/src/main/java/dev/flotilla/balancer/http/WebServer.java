@@ -80,7 +80,9 @@ public final class WebServer implements AutoCloseable {
                 Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.SO_BACKLOG, Listeners.BACKLOG)
-            .option(ChannelOption.RECVBUF_ALLOCATOR, Listeners.acceptInBatches())
+            .option(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                Listeners.acceptInBatches(Listeners.QUEUED_ACCEPTS))
             .handler(new AcceptQueue())
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childHandler(

@@ -57,7 +57,7 @@ public final class QueueMetrics {
         .register(registry);
     Gauge.builder(
             "flotilla_balancer_queue_wait_seconds", () -> queue.backlog().longestWaitNanos() / 1e9)
-        .description("How long the oldest of them has waited.")
+        .description("How long the oldest request in the admission queue has waited.")
         .register(registry);
     FunctionCounter.builder("flotilla_balancer_queue_refused", queue, AdmissionQueue::refusedCount)
         .description("Requests that left the admission queue without running.")

@@ -29,11 +29,9 @@ enum CloseReason {
       "it kept a large MULTI or WATCH open and idle for 30 seconds while others waited for its memory"),
   /**
    * A command that cannot safely be skipped, such as MULTI or SUBSCRIBE, timed out while waiting
-   * for memory or for a place among the operations in flight.
+   * for memory.
    */
-  NO_CAPACITY(
-      DropReason.MEMORY,
-      "a command that it cannot do without got no memory"),
+  NO_CAPACITY(DropReason.MEMORY, "a command that it cannot do without got no memory"),
   NO_LOGIN(DropReason.UNAUTHENTICATED, "it was not logged in for 30 seconds"),
   LOGIN_ENDED(DropReason.UNAUTHENTICATED, "its token was revoked or expired while it was blocked"),
   CHANNEL_ACCESS_LOST(DropReason.UNAUTHENTICATED, "it may no longer read one of its channels"),

@@ -178,7 +178,9 @@ public final class RedisPort implements AutoCloseable {
                 Epoll.isAvailable() ? EpollServerSocketChannel.class : NioServerSocketChannel.class)
             .option(ChannelOption.SO_REUSEADDR, true)
             .option(ChannelOption.SO_BACKLOG, Listeners.BACKLOG)
-            .option(ChannelOption.RECVBUF_ALLOCATOR, Listeners.acceptInBatches())
+            .option(
+                ChannelOption.RECVBUF_ALLOCATOR,
+                Listeners.acceptInBatches(Listeners.QUEUED_ACCEPTS))
             .handler(new LazyLoadHandler())
             .childOption(ChannelOption.TCP_NODELAY, true)
             .childOption(ChannelOption.SO_KEEPALIVE, true)

@@ -7,6 +7,7 @@ import dev.flotilla.admission.QueuedTicket;
 import dev.flotilla.redis.runtime.ClusterTimeouts;
 import java.util.BitSet;
 import java.util.List;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** The place of a batch's jobs in the {@link AdmissionQueue}. */
@@ -21,6 +22,7 @@ final class BatchTicket extends QueuedTicket {
   private final LaneContext context;
   private final Listener listener;
   final long createdNanos;
+  final Consumer<Job> followerListener = this::onFollowedBy;
 
   /** Whether a job of another connection waits with the first job, or behind it. */
   private volatile boolean isShared;
@@ -46,7 +48,7 @@ final class BatchTicket extends QueuedTicket {
     return !job.source.equals(jobs.getFirst().source);
   }
 
-  void onFollowedBy(Job job) {
+  private void onFollowedBy(Job job) {
     if (isOfOtherConnection(job)) {
       isShared = true;
       isFollowed = true;

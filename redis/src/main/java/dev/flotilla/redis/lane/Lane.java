@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -87,8 +88,8 @@ final class Lane {
   /** The number of batches in flight that have not stalled. */
   int activeBatches;
 
-  /** Those of them that wait in the admission queue. */
-  final List<BatchTicket> queuedBatches = new ArrayList<>(0);
+  /** Those of them that wait in the admission queue, and are told of each job behind them. */
+  final List<Consumer<Job>> queuedBatches = new ArrayList<>(0);
 
   /** The queue length that the next batch waits for, or 0 if the batch is not being delayed. */
   private int lingerQueueSize;
@@ -133,14 +134,14 @@ final class Lane {
   void add(Job job) {
     queue.addLast(job);
     for (int i = 0; i < queuedBatches.size(); i++) {
-      queuedBatches.get(i).onFollowedBy(job);
+      queuedBatches.get(i).accept(job);
     }
   }
 
   /** Records that a batch has to wait for admission, ahead of the queued jobs. */
-  void onQueued(BatchTicket batch) {
+  void onQueued(Consumer<Job> batch) {
     queuedBatches.add(batch);
-    queue.stream().limit(MAX_JOBS).forEach(batch::onFollowedBy);
+    queue.stream().limit(MAX_JOBS).forEach(batch);
   }
 
   /** Returns jobs that a batch did not process to the front of the queue. */

@@ -102,7 +102,7 @@ public final class LaneScheduler {
         if (admission.startOrQueue(ticket)) {
           onTurn(ticket, 0, null);
         } else {
-          lane.current().onQueued(ticket);
+          lane.current().onQueued(ticket.followerListener);
         }
       } else if (!jobs.isEmpty()) {
         start(newBatch(lane, jobs));
@@ -118,7 +118,7 @@ public final class LaneScheduler {
   /** Starts a batch that has been admitted, or fails one that has been refused. */
   private void onTurn(BatchTicket ticket, long spentNanos, @Nullable Refusal refusal) {
     ticket.lane.current().activeBatches--;
-    ticket.lane.current().queuedBatches.remove(ticket);
+    ticket.lane.current().queuedBatches.remove(ticket.followerListener);
     LaneBatch batch = newBatch(ticket.lane, ticket.jobs);
     if (context.nanoTime() - ticket.createdNanos >= BatchDeadline.PERSISTENT_FAILURE_NANOS) {
       // A client that has given up so long ago has probably resent its command.

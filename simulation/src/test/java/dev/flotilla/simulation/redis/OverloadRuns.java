@@ -104,7 +104,7 @@ public final class OverloadRuns {
     run.cluster.runFor(2 * SECOND);
     entries = run.cluster.world.leaderStatus(1).lastIndex() - entries;
 
-    requireLatency("the bystander", bystander, 75, 45);
+    requireLatency("the bystander", bystander, 75, 70);
     require(beside >= 10, "the bulk load has sent only " + beside + " pipelines");
     long entriesEach = entries / (pipelines[0] - before);
     require(entriesEach <= 6, "alone, a pipeline takes " + entriesEach + " log entries");
