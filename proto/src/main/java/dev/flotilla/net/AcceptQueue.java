@@ -88,7 +88,8 @@ public final class AcceptQueue extends ChannelInboundHandlerAdapter {
       if (takesOldest) {
         removeDeparted();
       }
-      if (waiting.isEmpty() || (turn % TURNS_PER_OLDEST == 1 && !closed.isEmpty())) {
+      boolean takesClosed = waiting.isEmpty() || !takesNewest || turn % TURNS_PER_OLDEST == 1;
+      if (takesClosed && !closed.isEmpty()) {
         context.fireChannelRead(closed.removeFirst());
       } else {
         context.fireChannelRead(takesOldest ? waiting.removeFirst() : waiting.removeLast());

@@ -74,8 +74,8 @@ class ListenersTest {
   }
 
   @Test
-  void clientsThatSentAndClosedAreAllPassedOn() {
-    assertThat(orderOf(burst(), position -> Presence.SENT_AND_CLOSED)).hasSize(100);
+  void clientsThatSentAndClosedAreAllPassedOnInOrder() {
+    assertThat(orderOf(burst(), position -> Presence.SENT_AND_CLOSED)).hasSize(100).isSorted();
   }
 
   @Test

@@ -112,14 +112,20 @@ public final class QueuedCalls {
                   }));
     }
 
-    /** Completes each request's answer, and returns the first one once all are complete. */
+    /** Completes each request's answer, and then returns a failed one, or else the first. */
     private CompletableFuture<KvAnswer> execute(Permit permit, CallOptions options) {
       var sent = permit.admission.service.executeAll(requests, options);
       CompletableFuture<?>[] passedOn = new CompletableFuture<?>[sent.size()];
       for (int i = 0; i < passedOn.length; i++) {
         passedOn[i] = sent.get(i).thenAccept(answers.get(i)::complete);
       }
-      return CompletableFuture.allOf(passedOn).thenCompose(_ -> sent.getFirst());
+      return CompletableFuture.allOf(passedOn)
+          .thenApply(_ ->
+              sent.stream()
+                  .map(CompletableFuture::join)
+                  .filter(KvAnswer.Failed.class::isInstance)
+                  .findFirst()
+                  .orElseGet(sent.getFirst()::join));
     }
   }
 

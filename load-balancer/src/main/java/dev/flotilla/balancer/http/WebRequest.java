@@ -30,6 +30,8 @@ public final class WebRequest {
 
   private static final AsciiString TRACE_PARENT = AsciiString.cached(TraceParent.PARENT_HEADER);
 
+  private static final CompletableFuture<Boolean> NO_WAIT = CompletableFuture.completedFuture(true);
+
   private final HttpConnection connection;
   private final HttpRequest head;
   private final String path;
@@ -41,8 +43,9 @@ public final class WebRequest {
   private byte[] body = {};
   private int received;
   private boolean hasAwaitedMemory;
+  private CompletableFuture<Boolean> memoryWait = NO_WAIT;
   private boolean isComplete;
-  private long completedNanos;
+  private long waitingSinceNanos;
 
   WebRequest(
       HttpConnection connection, IncomingRequest incoming, RequestPolicy policy, Permit permit) {
@@ -124,8 +127,14 @@ public final class WebRequest {
   }
 
   void onClientLeft() {
-    long silentNanos = isComplete ? connection.now() - completedNanos : 0;
-    permit.patience().onClientLeft(Presence.afterClosing(silentNanos));
+    boolean awaitsMemory = !memoryWait.isDone();
+    Presence how =
+        Presence.afterClosing(
+            isComplete || awaitsMemory ? connection.now() - waitingSinceNanos : 0);
+    permit.patience().onClientLeft(how);
+    if (how == Presence.GAVE_UP) {
+      memoryWait.complete(false); // otherwise the request could take effect a minute later
+    }
   }
 
   // ---- receiving ----
@@ -175,9 +184,12 @@ public final class WebRequest {
     }
     hasAwaitedMemory = true;
     int rest = contentLength - Math.max(received, AdmissionControl.SMALL_BYTES);
-    return rest <= 0 || permit.tryReserve(rest) || head.headers().contains("X-Timeout")
-        ? null
-        : permit.reserve(rest, AdmissionQueue.MAX_WAIT_NANOS);
+    if (rest <= 0 || permit.tryReserve(rest) || head.headers().contains("X-Timeout")) {
+      return null;
+    }
+    waitingSinceNanos = connection.now();
+    memoryWait = permit.reserve(rest, AdmissionQueue.MAX_WAIT_NANOS);
+    return memoryWait;
   }
 
   /**
@@ -214,7 +226,7 @@ public final class WebRequest {
    */
   void complete() {
     isComplete = true;
-    completedNanos = connection.now();
+    waitingSinceNanos = connection.now();
     if (!policy.admitted()) {
       // The level is the privilege that the route requires.
       countAs(policy.level() == Privilege.ANYONE ? RequestKind.PROBE : RequestKind.QUERY);

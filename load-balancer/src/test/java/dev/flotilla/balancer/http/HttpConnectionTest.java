@@ -85,6 +85,20 @@ final class HttpConnectionTest {
     assertThat(busy.memoryBytes()).isZero();
   }
 
+  @Test
+  void aClientThatGivesUpStopsWaitingForMemory() {
+    Permit other = gate.tryAdmit(gate.connect("other"));
+    other.bodyMemory().resize(gate.memory().plan().limit(Account.REQUESTS));
+    connection.send(HEAD + "100000\r\n\r\n" + "x".repeat(100_000));
+
+    connection.pass(1);
+    connection.endInput();
+    channel.runPendingTasks();
+
+    assertThat(connection.received()).startsWith("HTTP/1.1 429");
+    other.close();
+  }
+
   @AfterEach
   void close() {
     connection.close();

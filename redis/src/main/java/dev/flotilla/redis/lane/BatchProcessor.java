@@ -195,10 +195,13 @@ final class BatchProcessor {
 
   /** Returns whether one commit of so many keys would hold up the groups' other clients. */
   private boolean delaysOthers(int keys) {
-    return keys > MAX_KEYS_BESIDE_OTHERS
-        && batch.anyJob(job -> job.mayWrite() && !job.mayBlock())
-        && context.hasLargeTransactions()
-        && context.environment.admission().hasSmallRequests();
+    boolean delays =
+        keys > MAX_KEYS_BESIDE_OTHERS
+            && batch.anyJob(job -> job.mayWrite() && !job.mayBlock())
+            && context.hasLargeTransactions()
+            && context.environment.admission().hasSmallRequests();
+    batch.jobs().getFirst().yieldsToOthers |= delays && size() == 1;
+    return delays;
   }
 
   /** Retries the first jobs. {@code keepOnly} returns the others to the lane. */

@@ -30,6 +30,9 @@ final class BatchTicket extends QueuedTicket {
   /** Whether a job of another connection waits behind the batch. */
   private volatile boolean isFollowed;
 
+  /** Whether the batch and the jobs behind it need several groups. */
+  private volatile boolean spansGroups;
+
   BatchTicket(LaneContext context, Lane lane, List<Job> jobs, Listener listener) {
     super(
         demandOf(context, jobs),
@@ -41,6 +44,7 @@ final class BatchTicket extends QueuedTicket {
     this.jobs = jobs;
     this.listener = listener;
     this.createdNanos = context.nanoTime();
+    this.spansGroups = demand.groups().cardinality() > 1;
     this.isShared = jobs.stream().anyMatch(this::isOfOtherConnection);
   }
 
@@ -49,6 +53,9 @@ final class BatchTicket extends QueuedTicket {
   }
 
   private void onFollowedBy(Job job) {
+    spansGroups =
+        spansGroups
+            || job.keys.stream().anyMatch(key -> !demand.groups().get(context.groupOf(key)));
     if (isOfOtherConnection(job)) {
       isShared = true;
       isFollowed = true;
@@ -57,7 +64,7 @@ final class BatchTicket extends QueuedTicket {
 
   @Override
   protected boolean holdsUpOthers() {
-    return isShared && demand.groups().cardinality() > 1;
+    return isShared && spansGroups;
   }
 
   private static Demand demandOf(LaneContext context, List<Job> jobs) {

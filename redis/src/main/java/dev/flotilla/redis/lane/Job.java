@@ -102,6 +102,9 @@ public final class Job {
    */
   boolean skipsScriptStorage;
 
+  /** Whether the job would fit an ordinary commit, and is a large job only for others' sake. */
+  boolean yieldsToOthers;
+
   boolean missedCache;
 
   /**

@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -142,6 +143,10 @@ final class Lane {
   void onQueued(Consumer<Job> batch) {
     queuedBatches.add(batch);
     queue.stream().limit(MAX_JOBS).forEach(batch);
+  }
+
+  Stream<Job> queuedJobs() {
+    return queue.stream();
   }
 
   /** Returns jobs that a batch did not process to the front of the queue. */

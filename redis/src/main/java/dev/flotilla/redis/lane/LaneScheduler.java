@@ -10,6 +10,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -122,7 +123,8 @@ public final class LaneScheduler {
     LaneBatch batch = newBatch(ticket.lane, ticket.jobs);
     if (context.nanoTime() - ticket.createdNanos >= BatchDeadline.PERSISTENT_FAILURE_NANOS) {
       // A client that has given up so long ago has probably resent its command.
-      ticket.jobs.forEach(job -> job.delayed |= job.source.presence() == Presence.GAVE_UP);
+      Stream.concat(ticket.jobs.stream(), ticket.lane.current().queuedJobs())
+          .forEach(job -> job.delayed |= job.source.presence() == Presence.GAVE_UP);
     }
     batch.deadline.spend(spentNanos);
     if (refusal == null) {

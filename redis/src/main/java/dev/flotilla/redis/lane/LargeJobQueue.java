@@ -58,13 +58,13 @@ final class LargeJobQueue {
   void add(LaneBatch batch) {
     batch.leaveLane();
     queue.addLast(new QueuedJob(batch, batch.jobs().getFirst(), null, context.nanoTime()));
-    if (isActive) {
+    if (!isActive) {
+      runNext();
+    } else if (!batch.jobs().getFirst().yieldsToOthers) {
       // Count the wait as a failed attempt, so that dropCancelled() drops the job if the wait is
       // long and the client disconnects. That client has probably timed out and resent the command,
       // which would run twice.
       batch.deadline.recordFailure();
-    } else {
-      runNext();
     }
   }
 

@@ -5,6 +5,7 @@ import static dev.flotilla.redis.resp.Reply.integer;
 import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.admission.Presence;
 import dev.flotilla.redis.engine.MemoryGroups.Trouble;
 import dev.flotilla.redis.engine.RedisFixture.Balancer;
 import dev.flotilla.redis.engine.RedisFixture.Client;
@@ -130,7 +131,7 @@ class UnrelatedCommandsTest {
     String healthy = groups.keyIn(2, "healthy");
     groups.set(1, Trouble.DOWN);
     sendEach(
-        1_000, i -> "RENAME %s %s".formatted(groups.keyIn(1, i + ":"), groups.keyIn(2, i + ":")));
+        2_000, i -> "RENAME %s %s".formatted(groups.keyIn(1, i + ":"), groups.keyIn(2, i + ":")));
     send("RENAME " + locked + " " + healthy);
     redis.advance(Duration.ofMillis(1));
 
@@ -138,6 +139,43 @@ class UnrelatedCommandsTest {
     redis.advance(BRIEFLY);
 
     assertThat(alone.take()).containsExactly(integer(1));
+  }
+
+  @Test
+  void norDoesItHoldUpTheOtherKeyOfACommandBehindIt() {
+    String healthy = groups.keyIn(2, "healthy");
+    groups.set(1, Trouble.DOWN);
+    sendEach(2_000, i -> "INCR " + groups.keyIn(1, i + ":"));
+    send("INCR " + locked);
+    redis.advance(Duration.ofMillis(1));
+    send("RENAME " + locked + " " + healthy);
+
+    Client alone = send("INCR " + healthy);
+    redis.advance(BRIEFLY);
+
+    assertThat(alone.take()).containsExactly(integer(1));
+  }
+
+  @Test
+  void aWriteOfManyKeysThatWasSentAndClosedOutlastsAnother() {
+    List<Runnable> held = new ArrayList<>();
+    redis.balancer().lengthy = held::add;
+    for (int i = 0; i < 4; i++) {
+      redis.run("INCR " + other);
+      redis.advance(Duration.ofMillis(100));
+    }
+    for (String prefix : List.of(" a", " b")) {
+      String pairs = IntStream.range(0, 5_000).mapToObj(i -> prefix + i + " v").collect(joining());
+      send("MSET" + pairs).session.endInput(Presence.SENT_AND_CLOSED);
+    }
+    redis.advance(BRIEFLY);
+    assertThat(held).hasSize(1);
+
+    redis.balancer().lengthy = redis.loop;
+    held.forEach(redis.loop::execute);
+    redis.advance(Duration.ofSeconds(5));
+
+    assertThat(redis.run("EXISTS a1 b1")).isEqualTo(integer(2));
   }
 
   @Test
