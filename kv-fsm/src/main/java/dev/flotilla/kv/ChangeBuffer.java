@@ -130,8 +130,19 @@ final class ChangeBuffer {
   }
 
   @Nullable ByteString value(long position) {
+    return value(position, 0);
+  }
+
+  /** Returns the value without its first bytes. */
+  @Nullable ByteString value(long position, int from) {
     int length = intAt(position + VALUE_LENGTH_OFFSET);
-    return length < 0 ? null : read(position + KEY_OFFSET + keyLength(position), length);
+    return length < 0
+        ? null
+        : read(position + KEY_OFFSET + keyLength(position) + from, length - from);
+  }
+
+  ByteString valuePrefix(long position, int length) {
+    return read(position + KEY_OFFSET + keyLength(position), length);
   }
 
   private void write(long position, ByteString bytes) {

@@ -63,6 +63,14 @@ final class ChangeHistory {
    */
   private static final int LARGE = EXPIRED;
 
+  /**
+   * Marks a change whose stored value begins with the key's expiry time and remaining TTL. The bit
+   * can be shared with {@link #EVICTED} because an eviction never has a value.
+   */
+  private static final int EXPIRES = EVICTED;
+
+  private static final int EXPIRY_BYTES = 2 * Long.BYTES;
+
   private final ChangeBuffer changes = new ChangeBuffer();
   private final int maxBytes;
   private final LargeValues largeValues;
@@ -132,22 +140,38 @@ final class ChangeHistory {
     }
   }
 
+  /** Records a write of a string that never expires. */
   void put(byte[] recordKey, long revision, ByteString value) {
-    if (maxBytes > 0 && LargeValues.isLarge(value, maxBytes)) {
-      ByteBuffer valueId = ByteBuffer.allocate(Long.BYTES).putLong(largeValues.add(value));
-      add(
-          KeyCodec.userKey(recordKey),
-          revision,
-          ByteString.copyFrom(valueId.flip()),
-          pendingFlags | LARGE);
-    } else {
-      add(KeyCodec.userKey(recordKey), revision, value, pendingFlags);
-    }
+    put(recordKey, revision, ValueType.VALUE_TYPE_STRING, value, 0, 0);
   }
 
-  /** Records a write to a collection, whose value watchers never see. */
-  void putCollection(byte[] recordKey, long revision, ValueType type) {
-    add(KeyCodec.userKey(recordKey), revision, ByteString.EMPTY, type.getNumber() | pendingFlags);
+  /** Records a write. Watchers never see the value of a collection. */
+  void put(byte[] recordKey, DataRecord record, long clockMillis) {
+    ByteString value = record.isCollection() ? ByteString.EMPTY : record.value();
+    put(recordKey, record.revision(), record.type(), value, record.keyExpiryMillis(), clockMillis);
+  }
+
+  private void put(
+      byte[] recordKey,
+      long revision,
+      ValueType type,
+      ByteString value,
+      long expiresAtMillis,
+      long clockMillis) {
+    int tag = type.getNumber() | pendingFlags;
+    ByteString stored = value;
+    if (maxBytes > 0 && LargeValues.isLarge(value, maxBytes)) {
+      ByteBuffer valueId = ByteBuffer.allocate(Long.BYTES).putLong(largeValues.add(value));
+      stored = ByteString.copyFrom(valueId.flip());
+      tag |= LARGE;
+    }
+    if (expiresAtMillis != 0) {
+      ByteBuffer expiry = ByteBuffer.allocate(EXPIRY_BYTES);
+      expiry.putLong(expiresAtMillis).putLong(Math.max(0, expiresAtMillis - clockMillis));
+      stored = ByteString.copyFrom(expiry.flip()).concat(stored);
+      tag |= EXPIRES;
+    }
+    add(KeyCodec.userKey(recordKey), revision, stored, tag);
   }
 
   /**
@@ -299,7 +323,8 @@ final class ChangeHistory {
   }
 
   private @Nullable ByteString valueAt(long position) {
-    ByteString stored = requireNonNull(changes.value(position));
+    ByteString stored =
+        requireNonNull(changes.value(position, hasFlag(position, EXPIRES) ? EXPIRY_BYTES : 0));
     return hasFlag(position, LARGE)
         ? largeValues.get(stored.asReadOnlyByteBuffer().getLong())
         : stored;
@@ -329,12 +354,17 @@ final class ChangeHistory {
     if (query.getKnowsTypes()) {
       event
           .setValueType(typeAt(position))
-          .setExpired(hasFlag(position, EXPIRED) && !changes.hasValue(position));
-      boolean isEmptied = (changes.tag(position) & EMPTIED) == EMPTIED;
-      event
-          .setEmptied(isEmptied)
-          .setEvicted(hasFlag(position, EVICTED) && !isEmptied)
           .setNoted(query.getWithNotes() && hasFlag(position, HAS_NOTE));
+      if (!changes.hasValue(position)) {
+        int cause = changes.tag(position) & EMPTIED;
+        event
+            .setExpired(hasFlag(position, EXPIRED))
+            .setEmptied(cause == EMPTIED)
+            .setEvicted(cause == EVICTED);
+      } else if (hasFlag(position, EXPIRES)) {
+        ByteBuffer expiry = changes.valuePrefix(position, EXPIRY_BYTES).asReadOnlyByteBuffer();
+        event.setExpiresAtMillis(expiry.getLong()).setExpiresInMillis(expiry.getLong());
+      }
     }
     return event.setKv(kv).build();
   }

@@ -105,10 +105,8 @@ final class KeyValues implements TxnGroup {
     }
     if (record == null) {
       state.watchHistory().remove(key, write.slotRevision(), Objects.requireNonNull(stored).type());
-    } else if (record.isCollection()) {
-      state.watchHistory().putCollection(key, record.revision(), record.type());
     } else {
-      state.watchHistory().put(key, record.revision(), record.value());
+      state.watchHistory().put(key, record, before.clockMillis());
     }
     if (record != null && record.revision() != record.changeRevision()) {
       state.watchHistory().raiseChangeRevision(key, record.changeRevision());

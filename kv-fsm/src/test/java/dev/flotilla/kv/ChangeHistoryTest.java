@@ -3,9 +3,11 @@ package dev.flotilla.kv;
 import static dev.flotilla.kv.Commands.put;
 import static dev.flotilla.kv.Commands.putFor;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.tuple;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
@@ -79,6 +81,36 @@ class ChangeHistoryTest {
         .containsExactly("{t}a+1", "{t}b+2", "{t}a-3", "{t}b-2", "{t}b+5", "{t}c+6", "{t}c-6");
     assertThat(all(from, "{t}a")).containsExactly("{t}a+1", "{t}a-3");
     assertThat(all(from + 1, "{t}a")).containsExactly("{t}a-3");
+  }
+
+  @Test
+  void putEventsCarryTheExpiry() {
+    long from = replica.machine.applied().index() + 1;
+    String large = "x".repeat(3 << 20);
+    replica.apply(put("lasting", "1"));
+    replica.apply(putFor("small", "2", 60_000));
+    long expiresAt = replica.machine.stats().clockMillis() + 60_000;
+    ReadEvents.Builder query = ReadEvents.newBuilder().setKnowsTypes(true).setRevision(from);
+
+    assertThat(read(query).getEvents().getEventsList())
+        .extracting(
+            event -> event.getKv().getValue().toStringUtf8(),
+            Event::getExpiresAtMillis,
+            Event::getExpiresInMillis,
+            Event::getEvicted)
+        .containsExactly(tuple("1", 0L, 0L, false), tuple("2", expiresAt, 60_000L, false));
+
+    ChangeHistory history = new ChangeHistory(1_024, new LargeValues(0));
+    history.begin(1);
+    history.put(
+        KeyCodec.dataKey(0, ByteString.copyFromUtf8("large")),
+        DataRecord.of(
+            1, 1, 1, 500, ValueType.VALUE_TYPE_STRING, null, ByteString.copyFromUtf8(large)),
+        200);
+    Event event = history.read(query.setRevision(1).build()).getEvents().getEvents(0);
+    assertThat(event.getKv().getValue().size()).isEqualTo(large.length());
+    assertThat(event.toBuilder().clearKv().build())
+        .isEqualTo(Event.newBuilder().setExpiresAtMillis(500).setExpiresInMillis(300).build());
   }
 
   @Test
