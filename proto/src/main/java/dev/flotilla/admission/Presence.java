@@ -3,9 +3,9 @@ package dev.flotilla.admission;
 /** Whether a request's client still waits for the answer, from the most to the least likely. */
 public enum Presence {
   WAITING,
-  /** It closed its connection right after sending, and expects the request to run. */
+  /** The client closed its connection right after sending, and expects the request to run. */
   SENT_AND_CLOSED,
-  /** It closed its connection after waiting for a while, so it has probably timed out. */
+  /** The client closed its connection after waiting for a while, so it has probably timed out. */
   GAVE_UP;
 
   /** Just below the shortest timeout that is in common use. */

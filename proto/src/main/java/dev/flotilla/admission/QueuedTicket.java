@@ -6,7 +6,9 @@ public abstract class QueuedTicket extends Ticket {
   public enum Refusal {
     /** One of its groups has answered nobody for a while. */
     NO_PROGRESS("a group has not answered recently"),
-    /** It can no longer meet its deadline, has waited too long, or its client has given up. */
+    /**
+     * The request can no longer meet its deadline, has waited too long, or its client has given up.
+     */
     OVERLOADED("the cluster is overloaded, and the request has waited too long");
 
     public final String message;

@@ -26,7 +26,7 @@ public final class AcceptQueue extends ChannelInboundHandlerAdapter {
   /** Accepted connections, oldest first. They are not registered with an event loop yet. */
   private final Deque<Channel> waiting = new ArrayDeque<>();
 
-  /** Those whose clients have sent and closed. */
+  /** The connections whose clients have sent and closed. */
   private final Deque<Channel> closed = new ArrayDeque<>();
 
   private final Function<Channel, Presence> presences;

@@ -47,7 +47,7 @@ public final class Permit implements AutoCloseable {
   private static final int UNTHROTTLED_BYTES = 1 << 20;
 
   final AdmissionControl admission;
-  private Patience patience = new Patience();
+  private ClientWait clientWait = new ClientWait();
   private final Caller caller;
   private final Holdings holdings = new Holdings();
 
@@ -96,8 +96,8 @@ public final class Permit implements AutoCloseable {
     return true;
   }
 
-  public Patience patience() {
-    return patience;
+  public ClientWait clientWait() {
+    return clientWait;
   }
 
   /** Stops counting this permit as a request in flight. Reserved memory is kept. */
@@ -115,7 +115,7 @@ public final class Permit implements AutoCloseable {
   public Permit sequentialChild() {
     Permit child = admission.newUncountedPermit(caller);
     child.context = context;
-    child.patience = patience;
+    child.clientWait = clientWait;
     return child;
   }
 

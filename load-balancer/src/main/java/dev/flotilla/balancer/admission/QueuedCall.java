@@ -85,13 +85,13 @@ final class QueuedCall<A> extends QueuedTicket {
 
   private void recordWait() {
     long now = System.nanoTime();
-    permit.patience().queuedNanos = now - arrivedNanos;
+    permit.clientWait().queuedNanos = now - arrivedNanos;
     options.retryPolicy().onWait(LatencyPhase.QUEUED, 0, arrivedNanos, now);
   }
 
   @Override
   protected Presence presence() {
-    return permit.patience().presence();
+    return permit.clientWait().presence();
   }
 
   @Override

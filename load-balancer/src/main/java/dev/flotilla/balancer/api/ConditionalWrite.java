@@ -77,7 +77,7 @@ final class ConditionalWrite {
             : request.permit().executeAgain(write, next))
         .thenCompose(answer -> {
           if (hasDefaultTimeout) {
-            deadlineNanos += request.permit().patience().queuedNanos();
+            deadlineNanos += request.permit().clientWait().queuedNanos();
           }
           if (answer instanceof KvAnswer.Failed) {
             throw calls.problem(answer);

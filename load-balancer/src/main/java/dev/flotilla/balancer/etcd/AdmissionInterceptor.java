@@ -184,7 +184,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
   }
 
   public void release(Permit permit) {
-    permit.patience().onClientLeft(Presence.GAVE_UP); // gRPC cannot send and close
+    permit.clientWait().onClientLeft(Presence.GAVE_UP); // gRPC cannot send and close
     permit.close();
     admission.disconnect(permit.caller());
   }

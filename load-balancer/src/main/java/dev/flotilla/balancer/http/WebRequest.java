@@ -131,7 +131,7 @@ public final class WebRequest {
     Presence how =
         Presence.afterClosing(
             isComplete || awaitsMemory ? connection.now() - waitingSinceNanos : 0);
-    permit.patience().onClientLeft(how);
+    permit.clientWait().onClientLeft(how);
     if (how == Presence.GAVE_UP) {
       memoryWait.complete(false); // otherwise the request could take effect a minute later
     }

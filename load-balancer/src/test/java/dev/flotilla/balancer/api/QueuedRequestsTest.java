@@ -63,7 +63,7 @@ final class QueuedRequestsTest {
   void theRequestOfAClientThatGaveUpIsDropped() throws Exception {
     CompletableFuture<KvAnswer> answer = permit.execute(put("a"), CallOptions.DEFAULT);
 
-    permit.patience().onClientLeft(Presence.GAVE_UP);
+    permit.clientWait().onClientLeft(Presence.GAVE_UP);
 
     requireRefusedWithoutEffect(answer.get());
   }

@@ -338,7 +338,9 @@ final class RedisConnectionTest {
     port.maxOperations = 4;
     RespSocket first = port.connect().write("get slow\r\n");
     await(() -> port.gauge("flotilla_balancer_in_flight") == 1);
-    assertThat(port.connect().call("GET a")).isEqualTo("$-1");
+    RespSocket second = port.connect();
+    assertThat(second.call("PING")).isEqualTo("+PONG");
+    assertThat(second.call("GET a")).isEqualTo("$-1");
     port.slow.complete(new KvAnswer.Absent(1, 1));
     assertThat(first.read()).isEqualTo("$-1");
   }

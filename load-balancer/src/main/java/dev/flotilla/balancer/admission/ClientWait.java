@@ -3,7 +3,7 @@ package dev.flotilla.balancer.admission;
 import dev.flotilla.admission.Presence;
 
 /** Whether a request's client still waits, and how long it has. A batch's permits share one. */
-public final class Patience {
+public final class ClientWait {
   private volatile Presence presence = Presence.WAITING;
 
   /** The time that the latest operation has spent in the admission queue. */
