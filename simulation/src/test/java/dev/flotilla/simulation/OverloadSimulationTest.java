@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatNoException;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.redis.OverloadRuns;
+import dev.flotilla.simulation.redis.PausedGroupRuns;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,6 +30,7 @@ final class OverloadSimulationTest {
         Named.of("three times the capacity", OverloadRuns::tripledLoad),
         Named.of("a patient crowd", OverloadRuns::patientCrowd),
         Named.of("a bulk load", OverloadRuns::bulkLoad),
+        Named.of("a paused leader", PausedGroupRuns::pauseEachGroup),
         Named.of("a slow leader", BackpressureRuns::slowLeader),
         Named.of("slow followers", BackpressureRuns::slowFollowers));
   }

@@ -18,8 +18,10 @@ import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -83,6 +85,9 @@ final class TxnAttempt {
 
   /** The parts whose keys this attempt has locked or may have locked. */
   private final Set<TxnPart> maybeLocked = new LinkedHashSet<>();
+
+  /** The Prepares that were still unanswered when the attempt stopped waiting for them. */
+  private final Map<TxnPart, CompletableFuture<GroupAnswer>> latePrepares = new LinkedHashMap<>(0);
 
   /**
    * The result of the first operation that failed in Prepare, as by an unmet condition, or null.
@@ -148,9 +153,23 @@ final class TxnAttempt {
 
   private CompletableFuture<Result> prepare(List<TxnPart> parts) {
     List<CompletableFuture<GroupAnswer>> sent = parts.stream().map(this::sendPrepare).toList();
-    return CompletableFuture.allOf(sent.toArray(CompletableFuture[]::new))
-        .thenCompose(
-            unused -> onPrepared(parts, sent.stream().map(CompletableFuture::join).toList()));
+    return deadline
+        .awaitPrepares(sent)
+        .thenCompose(unused -> {
+          List<GroupAnswer> answers = new ArrayList<>(parts.size());
+          for (int i = 0; i < parts.size(); i++) {
+            answers.add(answerOrTimeout(parts.get(i), sent.get(i)));
+          }
+          return onPrepared(parts, answers);
+        });
+  }
+
+  private GroupAnswer answerOrTimeout(TxnPart part, CompletableFuture<GroupAnswer> answer) {
+    if (answer.isDone()) {
+      return answer.join();
+    }
+    latePrepares.put(part, answer);
+    return deadline.recordLatePrepare(part);
   }
 
   private CompletableFuture<GroupAnswer> sendPrepare(TxnPart part) {
@@ -368,7 +387,11 @@ final class TxnAttempt {
       return CompletableFuture.completedFuture(false); // see rule 3 in the class comment
     }
     if (committedLocks.isEmpty()) {
-      return coordinator.lockCleanup.resolve(id, locksToDrop(), Coordinator.CLEAN_UP_NANOS);
+      List<CompletableFuture<?>> drops = new ArrayList<>(List.of(dropLocks(maybeLocked)));
+      // A Resolve that overtook a late Prepare would leave its locks to the lock resolver.
+      latePrepares.forEach(
+          (part, answer) -> drops.add(answer.thenCompose(unused -> dropLocks(Set.of(part)))));
+      return CompletableFuture.allOf(drops.toArray(CompletableFuture[]::new));
     }
     return coordinator
         .lockCleanup
@@ -381,10 +404,12 @@ final class TxnAttempt {
         });
   }
 
-  private List<SlotLock> locksToDrop() {
-    return maybeLocked.stream()
-        .flatMap(part -> part.slots().stream())
-        .map(slot -> SlotLock.newBuilder().setSlot(slot).build())
-        .toList();
+  private CompletableFuture<Boolean> dropLocks(Set<TxnPart> parts) {
+    List<SlotLock> slots =
+        parts.stream()
+            .flatMap(part -> part.slots().stream())
+            .map(slot -> SlotLock.newBuilder().setSlot(slot).build())
+            .toList();
+    return coordinator.lockCleanup.resolve(id, slots, Coordinator.CLEAN_UP_NANOS);
   }
 }

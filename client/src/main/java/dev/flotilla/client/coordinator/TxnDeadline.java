@@ -2,12 +2,14 @@ package dev.flotilla.client.coordinator;
 
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.RetryPolicy;
+import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.call.StepRouter;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -108,6 +110,27 @@ final class TxnDeadline {
     return CompletableFuture.completedFuture(
         KvAnswer.Failed.notApplied(
             group, 0, KvAnswer.FailureCode.TIMEOUT, "no time was left for the next step"));
+  }
+
+  /** Returns a future that completes with the Prepares, or when the wait for them times out. */
+  CompletableFuture<Void> awaitPrepares(List<CompletableFuture<GroupAnswer>> answers) {
+    CompletableFuture<Void> all =
+        CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new));
+    long waitNanos = retryPolicy.prepareTimeoutNanos();
+    if (waitNanos > 0) {
+      RouterEnvironment.Cancellable timer =
+          router.timer().after(waitNanos, () -> all.complete(null));
+      var unused = all.thenRun(timer::cancel);
+    }
+    return all;
+  }
+
+  /** Reports that a part's Prepare is still unanswered, and returns the attempt's failure. */
+  KvAnswer.Failed recordLatePrepare(TxnPart part) {
+    int group = router.slots().groupOf(part.firstSlot());
+    retryPolicy.onPrepareTimeout(group);
+    return KvAnswer.Failed.notApplied(
+        group, 0, KvAnswer.FailureCode.TIMEOUT, "the group was too slow to prepare");
   }
 
   /**

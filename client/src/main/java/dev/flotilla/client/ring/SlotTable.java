@@ -79,6 +79,10 @@ public final class SlotTable {
     return List.copyOf(slotCounts.keySet());
   }
 
+  public int groupCount() {
+    return slotCounts.size();
+  }
+
   /**
    * Returns the groups that have taken part in a slot migration, including removed groups, by id.
    */

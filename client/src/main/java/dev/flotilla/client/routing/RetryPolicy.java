@@ -40,6 +40,17 @@ public interface RetryPolicy {
   /** Reports that another transaction's lock on this key has rejected a transaction's attempt. */
   default void onLocked(ByteString key) {}
 
+  /**
+   * Returns how long a transaction waits for its groups to prepare before it aborts, or 0 to wait
+   * until the deadline.
+   */
+  default long prepareTimeoutNanos() {
+    return 0;
+  }
+
+  /** Reports a group that has not prepared within {@link #prepareTimeoutNanos}. */
+  default void onPrepareTimeout(int group) {}
+
   /** Called for each attempt after the first. */
   default void onRetry() {}
 

@@ -7,10 +7,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.slot.KeyHash;
-import java.util.BitSet;
-import java.util.LinkedHashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
@@ -29,26 +26,6 @@ final class Committer {
   private static final long HOT_KEY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
   private static final int RECENT_KEYS = 1 << 12;
 
-  /**
-   * The time after an aborted shared transaction during which only blind writes are combined. A
-   * conflict of one batch aborts all batches in its transaction.
-   */
-  private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
-
-  /**
-   * The properties that batches must have in common to share a transaction. With the same Raft
-   * groups, no batch is delayed by an unavailable group that it does not use. With the same {@code
-   * awaitsOutcome}, no batch that should time out is tied to one that keeps waiting.
-   *
-   * @param awaitsOutcome whether the batch keeps waiting for a commit with an unknown outcome
-   *     instead of timing out, as MULTI blocks and blocking pops do
-   */
-  private record SharingKey(BitSet groups, boolean awaitsOutcome) {}
-
-  /**
-   * The services and caches that all lanes of this balancer share. A lane is a queue of jobs that
-   * share keys, from which batches are formed.
-   */
   private final LaneContext context;
 
   private final long[] recentHashes = new long[RECENT_KEYS];
@@ -56,11 +33,11 @@ final class Committer {
   private final GroupCommit<SharedCommit.Member> singleKeyWrites;
   private final GroupCommit<SharedCommit.Member> transactions;
 
-  private volatile long sharingSuspendedUntilNanos;
+  private final SharingPolicy sharing;
 
   Committer(LaneContext context) {
     this.context = context;
-    this.sharingSuspendedUntilNanos = context.nanoTime();
+    this.sharing = new SharingPolicy(context.nanoTime());
     this.singleKeyWrites = newQueue(writes -> SharedCommit.sendWrites(context, writes));
     this.transactions = newQueue(this::sendTransactions);
   }
@@ -121,35 +98,22 @@ final class Committer {
   private boolean maySharePlan(CommitPlan plan) {
     // "Whole user keys" excludes edits of a collection's pages, and internal keys such as scripts.
     // A plan "validates" if it fails when a key has changed since it was read.
-    return plan.ops().size() <= SharedCommit.MAX_OPS / 2
+    return plan.ops().size() <= SharedCommit.MAX_MEMBER_OPS
         && plan.writesOnlyWholeUserKeys()
-        && !(plan.validates() && context.nanoTime() - sharingSuspendedUntilNanos < 0);
+        && !(plan.validates() && sharing.isSuspended(context.nanoTime()));
   }
 
-  private void suspendSharing() {
-    sharingSuspendedUntilNanos = context.nanoTime() + SUSPENSION_NANOS;
-  }
-
-  private static CompletableFuture<KvAnswer> enqueue(
+  private CompletableFuture<KvAnswer> enqueue(
       GroupCommit<SharedCommit.Member> queue, LaneBatch batch, List<Command> ops, long bytes) {
-    CompletableFuture<KvAnswer> answer = new CompletableFuture<>();
-    queue.add(new SharedCommit.Member(batch, ops, bytes, answer), answer);
-    return answer;
+    SharedCommit.Member member = SharedCommit.Member.of(context, batch, ops, bytes);
+    queue.add(member, member.answer());
+    return member.answer();
   }
 
   private void sendTransactions(List<SharedCommit.Member> members) {
-    Map<SharingKey, SharedCommit> open = new LinkedHashMap<>();
-    for (SharedCommit.Member member : members) {
-      BitSet groups = new BitSet();
-      member.keys().forEach(key -> groups.set(context.groupOf(key)));
-      SharingKey sharingKey = new SharingKey(groups, member.batch().anyJob(Job::awaitsOutcome));
-      SharedCommit shared = open.get(sharingKey);
-      if (shared != null && !shared.accepts(member)) {
-        shared.sendTransaction(context, this::suspendSharing);
-        open.remove(sharingKey);
-      }
-      open.computeIfAbsent(sharingKey, _ -> new SharedCommit()).add(member);
+    for (SharingPolicy.Sharers sharers :
+        sharing.divide(members, context.router.wanRttNanos() > 0)) {
+      SharedCommit.sendTransactions(context, sharing, sharers);
     }
-    open.values().forEach(shared -> shared.sendTransaction(context, this::suspendSharing));
   }
 }

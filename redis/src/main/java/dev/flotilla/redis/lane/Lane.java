@@ -70,9 +70,8 @@ final class Lane {
     ALL_JOBS
   }
 
-  private static final int MAX_JOBS = 256;
   private static final int MAX_ARGUMENT_BYTES = 1 << 20;
-  private static final int MAX_KEYS = 4096;
+  static final int MAX_KEYS = 4096;
   private static final long RESERVE_AFTER_CONFLICT_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   private final Deque<Job> queue = new ArrayDeque<>(1);
@@ -89,7 +88,7 @@ final class Lane {
   /** The number of batches in flight that have not stalled. */
   int activeBatches;
 
-  /** Those of them that wait in the admission queue, and are told of each job behind them. */
+  /** The active batches that wait in the admission queue, which are told of each later job. */
   final List<Consumer<Job>> queuedBatches = new ArrayList<>(0);
 
   /** The queue length that the next batch waits for, or 0 if the batch is not being delayed. */
@@ -140,9 +139,9 @@ final class Lane {
   }
 
   /** Records that a batch has to wait for admission, ahead of the queued jobs. */
-  void onQueued(Consumer<Job> batch) {
+  void onQueued(Consumer<Job> batch, int maxJobs) {
     queuedBatches.add(batch);
-    queue.stream().limit(MAX_JOBS).forEach(batch);
+    queue.stream().limit(maxJobs).forEach(batch);
   }
 
   Stream<Job> queuedJobs() {
@@ -171,8 +170,8 @@ final class Lane {
    * previous batch's clients can join it with their next commands. Returns false, without a delay,
    * if the queue is empty or already fills a batch.
    */
-  boolean linger(int moreJobs) {
-    lingerQueueSize = queue.isEmpty() ? 0 : Math.min(MAX_JOBS, queue.size() + moreJobs);
+  boolean linger(int moreJobs, int maxJobs) {
+    lingerQueueSize = queue.isEmpty() ? 0 : Math.min(maxJobs, queue.size() + moreJobs);
     return queue.size() < lingerQueueSize;
   }
 
@@ -185,13 +184,13 @@ final class Lane {
    *
    * @param maxUnits the {@linkplain Demand#units cost} up to which bulk work is added
    */
-  List<Job> take(int maxUnits) {
+  List<Job> take(int maxJobs, int maxUnits) {
     lingerQueueSize = 0;
-    List<Job> jobs = new ArrayList<>(Math.min(queue.size(), MAX_JOBS));
+    List<Job> jobs = new ArrayList<>(Math.min(queue.size(), maxJobs));
     long bytes = 0;
     int keys = 0;
     Object batchToken = new Object();
-    while (!queue.isEmpty() && jobs.size() < MAX_JOBS) {
+    while (!queue.isEmpty() && jobs.size() < maxJobs) {
       Job job = queue.getFirst();
       Assignment blocker = blockerOf(job);
       if (blocker != null) {

@@ -124,6 +124,14 @@ public final class LaneContext {
     return router.layout().level() >= Levels.V0_6;
   }
 
+  /**
+   * Returns how many commands one commit should hold at most. Each group's share costs it two log
+   * entries whatever its size, so the limit grows with the number of groups.
+   */
+  int commandsPerCommit() {
+    return Math.clamp(256L * router.slots().groupCount() / 3, 256, Lane.MAX_KEYS);
+  }
+
   int maxTxnBytes() {
     return TxnLimits.maxBytes(router.layout().level());
   }

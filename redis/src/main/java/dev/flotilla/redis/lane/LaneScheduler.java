@@ -95,15 +95,17 @@ public final class LaneScheduler {
     ready = new ArrayList<>();
     AdmissionQueue admission = context.environment.admission();
     int maxUnits = admission.bulkUnits();
+    int maxJobs = context.commandsPerCommit();
     for (Lane lane : due) {
-      List<Job> jobs = lane.current().isReady() ? lane.current().take(maxUnits) : List.of();
+      List<Job> jobs =
+          lane.current().isReady() ? lane.current().take(maxJobs, maxUnits) : List.of();
       if (jobs.stream().anyMatch(Job::needsCluster)) {
         lane.current().activeBatches++;
         BatchTicket ticket = new BatchTicket(context, lane, jobs, this::onTurn);
         if (admission.startOrQueue(ticket)) {
           onTurn(ticket, 0, null);
         } else {
-          lane.current().onQueued(ticket.followerListener);
+          lane.current().onQueued(ticket.followerListener, maxJobs);
         }
       } else if (!jobs.isEmpty()) {
         start(newBatch(lane, jobs));

@@ -123,7 +123,7 @@ final class Lanes {
     long nanos = Math.min(MAX_LINGER_NANOS, batchNanos / 3);
     if (returningClients >= MIN_CLIENTS_TO_LINGER
         && nanos > 0
-        && lane.linger(returningClients * 3 / 4)) {
+        && lane.linger(returningClients * 3 / 4, context.commandsPerCommit())) {
       context.schedule(
           nanos,
           () -> {

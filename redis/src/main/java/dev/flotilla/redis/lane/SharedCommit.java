@@ -11,12 +11,18 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.operation.CommandOperation;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A group commit: combines the commits of several batches of Redis commands into one request, and
@@ -24,24 +30,58 @@ import java.util.stream.Stream;
  * are merged into one transaction.
  */
 final class SharedCommit implements RetryPolicy {
-  static final int MAX_OPS = 256;
-  private static final int MAX_BYTES = 256 << 10;
+  static final int MAX_MEMBER_OPS = 128;
+  private static final int BYTES_PER_OP = 1 << 10;
 
   /**
-   * The commit of one batch, and the future for its response. A {@link LaneBatch} consists of
-   * commands from one lane (a queue of commands that share keys).
+   * The commit of one batch, and the future for its response.
+   *
+   * @param opGroups the group of each operation
    */
   record Member(
-      LaneBatch batch, List<Command> ops, long bytes, CompletableFuture<KvAnswer> answer) {
+      LaneBatch batch,
+      List<Command> ops,
+      int[] opGroups,
+      BitSet groups,
+      long bytes,
+      CompletableFuture<KvAnswer> answer) {
+    static Member of(LaneContext context, LaneBatch batch, List<Command> ops, long bytes) {
+      int[] opGroups = new int[ops.size()];
+      BitSet groups = new BitSet();
+      for (int i = 0; i < opGroups.length; i++) {
+        opGroups[i] = context.groupOf(CommandOperation.of(ops.get(i)).key(ops.get(i)));
+        groups.set(opGroups[i]);
+      }
+      return new Member(batch, ops, opGroups, groups, bytes, new CompletableFuture<>());
+    }
+
     Stream<ByteString> keys() {
       return ops.stream().map(op -> CommandOperation.of(op).key(op));
+    }
+
+    boolean needs(int group) {
+      return groups.get(group);
+    }
+
+    boolean awaitsOutcome() {
+      return batch.anyJob(Job::awaitsOutcome);
     }
   }
 
   private final List<Member> members = new ArrayList<>();
   private final List<Command> ops = new ArrayList<>();
   private final Set<ByteString> keys = new HashSet<>();
+  private final BitSet groups = new BitSet();
   private long bytes;
+
+  /** The operation that is swapped with the first, because the first one's group is the primary. */
+  private int primaryOp;
+
+  /** The policy, if the transaction has groups that some of its batches do not need. */
+  private @Nullable SharingPolicy mixedGroupsPolicy;
+
+  /** Whether the batches have their responses, so that a late Prepare no longer concerns them. */
+  private volatile boolean hasEnded;
 
   /**
    * Whether the request fails instead of waiting and retrying. This is the case for a transaction
@@ -95,26 +135,45 @@ final class SharedCommit implements RetryPolicy {
    * because both writes would get the same revision. The first batch would cache its overwritten
    * value with that revision, and a later revision check would accept the value as current.
    */
-  boolean accepts(Member member) {
-    return ops.size() + member.ops.size() <= MAX_OPS
-        && bytes + member.bytes <= MAX_BYTES
+  private boolean accepts(Member member, int maxOps) {
+    return ops.size() + member.ops.size() <= maxOps
+        && bytes + member.bytes <= (long) maxOps * BYTES_PER_OP
         && member.keys().noneMatch(keys::contains);
   }
 
-  void add(Member member) {
+  private void add(Member member) {
     members.add(member);
     ops.addAll(member.ops);
     member.keys().forEach(keys::add);
+    groups.or(member.groups);
     bytes += member.bytes;
   }
 
-  /**
-   * Sends the members' operations as one transaction.
-   *
-   * @param onNotCommitted runs, on any thread, if a transaction of several batches does not commit
-   */
-  void sendTransaction(LaneContext context, Runnable onNotCommitted) {
+  /** Sends the batches' operations in as few transactions as the limits permit. */
+  static void sendTransactions(
+      LaneContext context, SharingPolicy policy, SharingPolicy.Sharers sharers) {
+    // A larger transaction would not return the revisions that the batches cache.
+    int maxOps = Math.min(context.commandsPerCommit(), TxnLimits.MAX_STORED_RESULTS);
+    SharedCommit shared = new SharedCommit();
+    for (Member member : sharers.members()) {
+      if (!shared.members.isEmpty() && !shared.accepts(member, maxOps)) {
+        shared.sendTransaction(context, policy, sharers.primaryGroup());
+        shared = new SharedCommit();
+      }
+      shared.add(member);
+    }
+    shared.sendTransaction(context, policy, sharers.primaryGroup());
+  }
+
+  private void sendTransaction(LaneContext context, SharingPolicy policy, int primaryGroup) {
     failsFast = members.size() > 1;
+    mixedGroupsPolicy =
+        members.stream().allMatch(each -> each.groups.equals(groups)) ? null : policy;
+    while (failsFast && members.getFirst().opGroups[primaryOp] != primaryGroup) {
+      primaryOp++;
+    }
+    Collections.swap(ops, 0, primaryOp);
+    long startNanos = context.nanoTime();
     // The lanes already order commits that share keys, so "ordered" tells the router not to queue
     // them again. To avoid starvation, a batch may reserve keys at their leaders, which then reject
     // writes from batches that started later. The "owner" is the batch's ID and start time for that
@@ -125,10 +184,17 @@ final class SharedCommit implements RetryPolicy {
             .router
             .execute(request, callOptions())
             .thenAccept(answer -> {
-              if (failsFast && !(answer instanceof KvAnswer.Committed)) {
-                onNotCommitted.run();
+              hasEnded = true;
+              if (answer instanceof KvAnswer.Committed) {
+                policy.recordCommit(groups, context.nanoTime() - startNanos);
+              } else if (failsFast
+                  && answer instanceof Failed failed
+                  && EngineErrors.isGroupDown(failed)) {
+                policy.recordLate(failed.group());
+              } else if (failsFast) {
+                policy.recordRejection(context.nanoTime());
               }
-              completeMembers(answer);
+              completeMembers(unswap(answer));
             })
             .exceptionally(unexpected -> {
               fail(members, unexpected);
@@ -141,6 +207,21 @@ final class SharedCommit implements RetryPolicy {
    */
   static void fail(List<Member> members, Throwable unexpected) {
     members.forEach(member -> member.answer.completeExceptionally(unexpected));
+  }
+
+  /** Returns the response in the order of the batches' operations. */
+  private KvAnswer unswap(KvAnswer answer) {
+    if (answer instanceof KvAnswer.Committed committed && committed.results().size() > primaryOp) {
+      List<CommandResult> results = new ArrayList<>(committed.results());
+      Collections.swap(results, 0, primaryOp);
+      return new KvAnswer.Committed(answer.group(), answer.term(), results);
+    }
+    if (answer instanceof KvAnswer.OpFailed failed
+        && (failed.op() == 0 || failed.op() == primaryOp)) {
+      return new KvAnswer.OpFailed(
+          answer.group(), answer.term(), primaryOp - failed.op(), failed.cause());
+    }
+    return answer;
   }
 
   private void completeMembers(KvAnswer answer) {
@@ -177,6 +258,9 @@ final class SharedCommit implements RetryPolicy {
 
   @Override
   public boolean mayRetry(boolean inDoubt) {
+    if (hasEnded) {
+      return false;
+    }
     long retryingMembers =
         members.stream().filter(member -> member.batch.mayRetry(inDoubt)).count();
     if (inDoubt) {
@@ -202,7 +286,19 @@ final class SharedCommit implements RetryPolicy {
 
   @Override
   public void onWait(LatencyPhase phase, int group, long fromNanos, long toNanos) {
-    members.forEach(member -> member.batch.onWait(phase, group, fromNanos, toNanos));
+    if (!hasEnded) {
+      members.forEach(member -> member.batch.onWait(phase, group, fromNanos, toNanos));
+    }
+  }
+
+  @Override
+  public long prepareTimeoutNanos() {
+    return mixedGroupsPolicy == null ? 0 : mixedGroupsPolicy.prepareTimeoutNanos();
+  }
+
+  @Override
+  public void onPrepareTimeout(int group) {
+    Objects.requireNonNull(mixedGroupsPolicy).recordLate(group);
   }
 
   @Override

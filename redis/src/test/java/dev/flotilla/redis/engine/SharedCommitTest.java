@@ -149,6 +149,54 @@ class SharedCommitTest {
     assertThat(multisPerTransaction()).containsExactly(CLIENTS);
   }
 
+  /** The MULTIs name group 2, which all of them need, last. */
+  private void sendMultisOverDifferentGroups() {
+    startRecording();
+    for (int i = 0; i < CLIENTS; i++) {
+      clients.get(i).send("MULTI", "INCR " + key(i, i == 0 ? 1 : 3), "INCR " + key(i, 2), "EXEC");
+    }
+  }
+
+  private void createCountersInGroup3() {
+    createCounters();
+    for (int i = 1; i < CLIENTS; i++) {
+      redis.pipeline("INCRBY " + key(i, 3) + " " + 10 * i);
+    }
+  }
+
+  private long commits() {
+    return groups.commands.stream().filter(Command::hasCommit).count();
+  }
+
+  @Test
+  void multisOverDifferentGroupsShareATransactionAndGetTheirOwnResults() {
+    createCountersInGroup3();
+    groups.put(1, key(0, 1), "0");
+    groups.put(1, key(0, 1), "-1");
+    redis.pipeline("INCR " + key(0, 1));
+    redis.advance(Duration.ofSeconds(5));
+    int conflicts = balancer.conflicts;
+
+    for (int round = 1; round <= 2; round++) {
+      sendMultisOverDifferentGroups();
+      assertReplies(round, 10 + round, 20 + round);
+      assertThat(commits()).isOne();
+    }
+    assertThat(balancer.conflicts).isEqualTo(conflicts);
+  }
+
+  @Test
+  void aSilentGroupDelaysOnlyTheMultisThatNeedIt() {
+    createCountersInGroup3();
+    groups.set(3, Trouble.ANSWERS_LOST);
+    sendMultisOverDifferentGroups();
+    redis.advance(Duration.ofMillis(100));
+    assertThat(clients.getFirst().take()).endsWith(array(integer(1), integer(1)));
+
+    groups.set(3, Trouble.NONE);
+    clients.stream().skip(1).forEach(Client::await);
+  }
+
   @Test
   void multisWaitTogetherForAnUnknownOutcome() {
     createCounters();

@@ -13,6 +13,7 @@ import dev.flotilla.simulation.Simulation;
 import dev.flotilla.simulation.SiteRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.OverloadRuns;
+import dev.flotilla.simulation.redis.PausedGroupRuns;
 import dev.flotilla.simulation.world.Violation;
 import java.util.function.LongConsumer;
 import java.util.function.LongFunction;
@@ -368,6 +369,7 @@ enum Focus {
   TRIPLED_LOAD(new Bounds(OverloadRuns::tripledLoad)),
   PATIENT_CROWD(new Bounds(OverloadRuns::patientCrowd)),
   BULK_LOAD(new Bounds(OverloadRuns::bulkLoad)),
+  PAUSED_GROUP(new Bounds(PausedGroupRuns::pauseEachGroup)),
   SLOW_LEADER(new Bounds(BackpressureRuns::slowLeader)),
   SLOW_FOLLOWERS(new Bounds(BackpressureRuns::slowFollowers));
 

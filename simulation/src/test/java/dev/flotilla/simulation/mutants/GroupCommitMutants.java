@@ -27,6 +27,14 @@ final class GroupCommitMutants {
                 "new KvAnswer.Committed(shared.group(), shared.term(), List.of())"),
         of("shared-unknown-repeated", Focus.SHARED_COMMITS, "batches in doubt count as refused")
             .edit("SharedCommit", "shared.outcome().isUnknown()", "false"),
+        of("shared-primary-not-needed", Focus.PAUSED_GROUP, "a batch awaits another's primary")
+            .edit("SharedCommit", "Collections.swap(ops, 0, primaryOp);", "primaryOp = 0;"),
+        of("shared-prepare-awaited", Focus.PAUSED_GROUP, "a batch awaits another's Prepare")
+            .edit("TxnDeadline", "if (waitNanos > 0) {", "if (false) {"),
+        of("late-group-shared-again", Focus.PAUSED_GROUP, "a paused group keeps aborting others")
+            .edit("SharingPolicy", "lateGroups.set(group);", ""),
+        of("late-locks-kept", Focus.PAUSED_GROUP, "a late Prepare keeps its locks")
+            .edit("TxnAttempt", "latePrepares.put(part, answer);", ""),
         // This mutant also proves that the runs have enough writes in flight to make a group commit
         // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")

@@ -47,8 +47,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Three groups on three nodes and one Redis balancer, with default timings and no faults. Each node
- * leads one group. There is no control plane, whose traffic would blur the counts.
+ * Groups on three nodes and one Redis balancer, with default timings and no faults. The nodes lead
+ * the groups in turn. There is no control plane, whose traffic would blur the counts.
  */
 final class CountingCluster {
   /** What the cluster counts. All but the log entries are sums over the three nodes. */
@@ -65,8 +65,7 @@ final class CountingCluster {
     STORED_RECORDS
   }
 
-  /** The ids of the nodes, and also of the groups. */
-  private static final List<Integer> IDS = List.of(1, 2, 3);
+  private static final List<Integer> NODES = List.of(1, 2, 3);
 
   /** A cache and a log segment hold a whole run. The default sizes would only slow the start. */
   private static final int CACHE_BYTES = 4 << 20;
@@ -81,15 +80,17 @@ final class CountingCluster {
 
   private final Map<Cost, Long> counts = new EnumMap<>(Cost.class);
   private final List<StateMachine> machines = new ArrayList<>();
-  private final World world;
-  private final SimulatedRedisPort port;
+  private final List<Integer> groups;
+  final World world;
+  final SimulatedRedisPort port;
   private final List<SimulatedRedisPort.Connection> links;
   private int unanswered;
 
-  CountingCluster(long seed, int connections) {
+  CountingCluster(long seed, int groupCount, int connections) {
+    groups = IntStream.rangeClosed(1, groupCount).boxed().toList();
     world = new World(seed, plan(), this::openMachine, _ -> new PeerMessageCounter());
     world.hosts().forEach(this::start);
-    IDS.forEach(this::placeLeader);
+    groups.forEach(this::placeLeader);
     RouterProcess balancer = world.balancers().getFirst().process();
     balancer.router().learnLevel(Levels.NEWEST);
     port =
@@ -118,21 +119,21 @@ final class CountingCluster {
   Map<Cost, Long> settleAndCount() {
     runUntil(
         "all transactions and entries are finished",
-        () -> port.isIdle() && IDS.stream().allMatch(this::isSettled));
+        () -> port.isIdle() && groups.stream().allMatch(this::isSettled));
     machines.forEach(StateMachine::flush);
     counts.put(Cost.CLIENT_MESSAGES, world.network().connectionMessageCount());
     counts.put(
         Cost.LOG_ENTRIES,
-        IDS.stream().mapToLong(group -> world.leaderStatus(group).lastIndex()).sum());
+        groups.stream().mapToLong(group -> world.leaderStatus(group).lastIndex()).sum());
     assertThat(counts).containsKeys(Cost.values());
     return new EnumMap<>(counts);
   }
 
-  private static ClusterPlan plan() {
-    SortedMap<Integer, SortedSet<Integer>> groups = new TreeMap<>();
-    IDS.forEach(group -> groups.put(group, new TreeSet<>(IDS)));
+  private ClusterPlan plan() {
+    SortedMap<Integer, SortedSet<Integer>> members = new TreeMap<>();
+    groups.forEach(group -> members.put(group, new TreeSet<>(NODES)));
     return new ClusterPlan(
-        new Topology(IDS.size(), groups, 1),
+        new Topology(NODES.size(), members, 1),
         RaftOptions.DEFAULT.withQuiesce(true),
         new WalOptions(SEGMENT_BYTES),
         NodeOptions.Limits.DEFAULT,
@@ -156,14 +157,15 @@ final class CountingCluster {
 
   /** Groups with the same leader share messages and fsyncs, so the seed must not place leaders. */
   private void placeLeader(int group) {
+    int node = NODES.get((group - 1) % NODES.size());
     runUntil("the group has a leader", () -> isSettled(group));
     var _ =
         world
             .leader(group)
             .runtime()
             .transferLeadership(
-                TransferLeadershipRequest.newBuilder().setGroup(group).setTarget(group).build());
-    runUntil("the leader has moved", () -> isSettled(group) && world.leader(group).id() == group);
+                TransferLeadershipRequest.newBuilder().setGroup(group).setTarget(node).build());
+    runUntil("the leader has moved", () -> isSettled(group) && world.leader(group).id() == node);
   }
 
   private StateMachine openMachine(Host host, int group, String directory) {
@@ -222,7 +224,7 @@ final class CountingCluster {
                 machine.applied().index() == leader.lastIndex() && machine.unfinished().isEmpty());
   }
 
-  private void runUntil(String goal, BooleanSupplier isReached) {
+  void runUntil(String goal, BooleanSupplier isReached) {
     long deadline = world.timeline().nowNanos() + TIMEOUT_NANOS;
     while (!isReached.getAsBoolean()) {
       if (!world.timeline().step(deadline)) {

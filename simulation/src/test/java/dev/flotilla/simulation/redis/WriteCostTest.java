@@ -28,7 +28,7 @@ final class WriteCostTest {
   private static final int PIPELINE_LENGTH = 16;
   private static final int MIN_OPERATIONS = 64;
   private static final int MIN_OPERATIONS_PER_CONNECTION = 4;
-  private static final int FIRST_BOUND_COLUMN = 2;
+  private static final int FIRST_BOUND_COLUMN = 3;
 
   /** A whole pipeline or MULTI is one operation. Each has its own keys, so that none conflict. */
   enum Load {
@@ -63,26 +63,27 @@ final class WriteCostTest {
   }
 
   /** The bounds are per operation, in the order of {@link Cost}. */
-  @ParameterizedTest(name = "{0}, connections: {1}")
+  @ParameterizedTest(name = "{0}, groups: {1}, connections: {2}")
   @CsvSource(
       delimiter = '|',
       textBlock =
           """
-          #        |             |     messages    |       log        |     records
-          # load   | connections |   peer | client | fsyncs | entries | written | stored
-          SET      |           1 |   4.88 |    2.2 |    3.3 |     1.1 |    13.2 |   10.1
-          SET      |          64 |  0.309 |  0.129 |  0.129 |  0.0649 |    7.03 |   6.87
-          PIPELINE |           1 |   22.7 |   11.2 |   12.5 |    5.34 |     306 |    109
-          PIPELINE |          64 |   1.13 |  0.764 |  0.464 |   0.245 |     279 |    104
-          HSET     |           1 |   4.95 |   3.92 |    3.3 |     1.1 |    13.2 |   10.1
-          HSET     |          64 |   0.55 |  0.645 |  0.219 |   0.124 |    7.61 |   7.37
-          MULTI    |           1 |   10.7 |   7.77 |   7.01 |    2.42 |    42.5 |   16.1
-          MULTI    |          64 |   1.06 |   1.29 |  0.421 |   0.228 |    26.7 |   13.8
+          #        |        |             |     messages    |       log        |     records
+          # load   | groups | connections |   peer | client | fsyncs | entries | written | stored
+          SET      |      3 |           1 |   4.88 |    2.2 |    3.3 |     1.1 |    13.2 |   10.1
+          SET      |      3 |          64 |  0.309 |  0.129 |  0.129 |  0.0649 |    7.03 |   6.87
+          PIPELINE |      3 |           1 |   22.7 |   11.2 |   12.5 |    5.34 |     306 |    109
+          PIPELINE |      3 |          64 |  0.886 |  0.713 |  0.395 |   0.185 |     279 |    104
+          PIPELINE |     12 |          64 |   1.08 |   1.57 |  0.322 |   0.456 |     341 |    104
+          HSET     |      3 |           1 |   4.95 |   3.92 |    3.3 |     1.1 |    13.2 |   10.1
+          HSET     |      3 |          64 |   0.55 |  0.645 |  0.219 |   0.124 |    7.61 |   7.37
+          MULTI    |      3 |           1 |   10.7 |   7.77 |   7.01 |    2.42 |    42.5 |   16.1
+          MULTI    |      3 |          64 |   1.06 |   1.29 |  0.421 |   0.228 |    26.7 |   13.8
           """)
   void writesToExistingKeysStayWithinTheirBounds(
-      Load load, int connections, ArgumentsAccessor row) {
+      Load load, int groups, int connections, ArgumentsAccessor row) {
     int operations = Math.max(MIN_OPERATIONS, connections * MIN_OPERATIONS_PER_CONNECTION);
-    CountingCluster cluster = new CountingCluster(SEED, connections);
+    CountingCluster cluster = new CountingCluster(SEED, groups, connections);
     cluster.run(operations, operation -> load.writes(operation, 1));
 
     Map<Cost, Long> before = cluster.settleAndCount();

@@ -1,0 +1,114 @@
+package dev.flotilla.redis.lane;
+
+import dev.flotilla.redis.lane.SharedCommit.Member;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides which batches share a two-phase commit, so that a group that stops answering hardly
+ * delays the batches that do not need it. Three rules achieve that:
+ *
+ * <ol>
+ *   <li>Every batch needs the transaction's primary group, because a Commit that was sent there
+ *       cannot be withdrawn.
+ *   <li>If another group is slow to prepare, the transaction aborts, and each batch retries alone.
+ *   <li>Until that group commits again, batches that need it share only with batches that need
+ *       exactly the same groups.
+ * </ol>
+ *
+ * <p>Thread-safe.
+ */
+final class SharingPolicy {
+  private static final long MIN_PREPARE_TIMEOUT_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
+
+  /** How long only blind writes share after a rejection, since one conflict aborts all batches. */
+  private static final long SUSPENSION_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** Batches that may share a transaction, and a group that all of them need. */
+  record Sharers(List<Member> members, int primaryGroup) {}
+
+  /**
+   * What batches must have in common.
+   *
+   * @param groups the groups that each needs, or none if they may differ
+   * @param awaitsOutcome whether they keep waiting for a commit with an unknown outcome
+   */
+  private record Key(BitSet groups, boolean awaitsOutcome) {}
+
+  private static final BitSet ANY_GROUPS = new BitSet();
+
+  // Guarded by this.
+  private final BitSet lateGroups = new BitSet();
+  private long usualCommitNanos;
+
+  private volatile long suspendedUntilNanos;
+
+  SharingPolicy(long nowNanos) {
+    this.suspendedUntilNanos = nowNanos;
+  }
+
+  /** Returns whether batches that validate their reads commit alone for now. */
+  boolean isSuspended(long nowNanos) {
+    return nowNanos - suspendedUntilNanos < 0;
+  }
+
+  /**
+   * Divides batches into as few transactions as the rules permit.
+   *
+   * @param isDistant whether there are other sites, where another's groups would add round trips
+   */
+  synchronized List<Sharers> divide(List<Member> members, boolean isDistant) {
+    Map<Key, List<Member>> byKey = new LinkedHashMap<>();
+    for (Member member : members) {
+      boolean isApart = isDistant || member.groups().intersects(lateGroups);
+      Key key = new Key(isApart ? member.groups() : ANY_GROUPS, member.awaitsOutcome());
+      byKey.computeIfAbsent(key, _ -> new ArrayList<>()).add(member);
+    }
+    List<Sharers> all = new ArrayList<>();
+    for (List<Member> left : byKey.values()) {
+      while (!left.isEmpty()) {
+        int primary = mostNeededGroup(left);
+        all.add(new Sharers(left.stream().filter(each -> each.needs(primary)).toList(), primary));
+        left.removeIf(each -> each.needs(primary));
+      }
+    }
+    return all;
+  }
+
+  /**
+   * In a tie, the first batch keeps its primary, which it has chosen for its most contended key.
+   */
+  private static int mostNeededGroup(List<Member> members) {
+    int[] counts =
+        new int[members.stream().mapToInt(each -> each.groups().length()).max().orElse(0)];
+    members.forEach(member -> member.groups().stream().forEach(group -> counts[group]++));
+    int best = members.getFirst().opGroups()[0];
+    for (int group = 0; group < counts.length; group++) {
+      best = counts[group] > counts[best] ? group : best;
+    }
+    return best;
+  }
+
+  /** Returns the wait for Prepares. It follows the load, or a busy cluster would keep aborting. */
+  synchronized long prepareTimeoutNanos() {
+    return Math.max(MIN_PREPARE_TIMEOUT_NANOS, 2 * usualCommitNanos);
+  }
+
+  synchronized void recordCommit(BitSet groups, long tookNanos) {
+    lateGroups.andNot(groups);
+    // The cap keeps the commits that have outlasted a failover from deciding the mean.
+    usualCommitNanos += (Math.min(tookNanos, 2 * prepareTimeoutNanos()) - usualCommitNanos) / 8;
+  }
+
+  synchronized void recordLate(int group) {
+    lateGroups.set(group);
+  }
+
+  void recordRejection(long nowNanos) {
+    suspendedUntilNanos = nowNanos + SUSPENSION_NANOS;
+  }
+}
