@@ -37,6 +37,7 @@ has_tool() {
       /usr/bin/python3 -c 'import celery' 2>/dev/null
     ;;
   sentinel-clients) has_tool redis-callers && on_path sidekiq && [[ -x "$CELERY_5_6/bin/celery" ]] ;;
+  openapi-python) [[ -x "$OPENAPI_PYTHON" ]] ;;
   kube-apiserver) [[ -x "$KUBE_APISERVER" ]] ;;
   s3) [[ -x "$SEAWEEDFS" ]] ;;
   java-21) [[ -x "$JAVA_21_HOME/bin/javac" ]] ;;
@@ -72,6 +73,7 @@ install_tool() {
   docker) start_engine ;;
   published) maven package -Prelease -DskipTests ;; # what goes into packages and a Maven repository
   openapi-generator) maven -Pfull -pl load-balancer dependency:copy@openapi-generator ;;
+  openapi-python) install_from_conda openapi-python 'python=3.13' 'pydantic=2' 'urllib3=2' python-dateutil ;;
   start-cache) run_job 300 env FLOTILLA_JAVA_OPTS=-XX:TieredStopAtLevel=1 ./flotilla rehearse processes ;;
   *)
     echo "error: there is no tool '$1'." >&2
@@ -95,6 +97,7 @@ readonly CALLER_JARS=system-tests/src/test/resources/redis/faults/jars.xml
 export REDIS_CALLERS=${REDIS_CALLERS:-$CACHE/redis-callers}
 export REDIS_PY_7=${REDIS_PY_7:-$CACHE/redis-py-7}
 export CELERY_5_6=${CELERY_5_6:-$CACHE/celery}
+export OPENAPI_PYTHON=${OPENAPI_PYTHON:-$CACHE/openapi-python/bin/python}
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
 export REDIS_8_SERVER=${REDIS_8_SERVER:-$CACHE/redis-8/bin/redis-server}
 export VALKEY_SERVER=${VALKEY_SERVER:-$CACHE/valkey/bin/valkey-server}

@@ -199,9 +199,7 @@ final class BatchApi {
       OperationResults.appendApplied(
           json, answer, operation instanceof KvRequest.Write write && write.message().hasAdd());
     }
-    if (millisLeft.isPresent()) {
-      json.raw(",\"expires_in_millis\":").number(millisLeft.getAsLong());
-    }
+    OperationResults.appendRemainingTtl(json, millisLeft);
     json.raw("}");
   }
 }

@@ -66,11 +66,13 @@ final class KvApi {
       throw HttpProblem.badRequest(
           "a value can only be replaced as a whole, without Content-Range");
     }
-    long ttlMillis = ttlMillis(QueryString.parse(request.query(), Set.of("ttl")), "ttl");
+    QueryString query = QueryString.parse(request.query(), Set.of("ttl", "keep_ttl"));
+    long ttlMillis = ttlMillis(query, "ttl");
+    boolean keepTtl = query.flag("keep_ttl");
     return writeIf(
         request,
         /* creates= */ true,
-        condition -> Writes.put(key, request.body(), condition, ttlMillis));
+        condition -> Writes.put(key, request.body(), condition, ttlMillis, keepTtl));
   }
 
   /** Handles a POST without a body, which either increments a counter or sets a new TTL. */
@@ -141,33 +143,27 @@ final class KvApi {
 
   private CompletableFuture<WebResponse> respond(
       WebRequest request, KvRequest.Write operation, CompletableFuture<KvAnswer> pendingAnswer) {
-    CompletableFuture<WebResponse> response =
-        pendingAnswer.thenApply(answer -> writeResponse(operation, answer));
     // A write that specifies a TTL also reports how much of the key's TTL remains afterwards.
     return RemainingTtl.ttlMillis(operation.message()) == 0
-        ? response
-        : response.thenCombine(
+        ? pendingAnswer.thenApply(answer -> writeResponse(operation, answer, OptionalLong.empty()))
+        : pendingAnswer.thenCombine(
             RemainingTtl.after(
                 operation, pendingAnswer, request.permit(), CallHeaders.parse(request)),
-            KvApi::withExpiryHeader);
-  }
-
-  private static WebResponse withExpiryHeader(WebResponse response, OptionalLong millisLeft) {
-    return millisLeft.isEmpty()
-        ? response
-        : response.header("X-Flotilla-Expires-In", millisLeft.getAsLong() + "ms");
+            (answer, millisLeft) -> writeResponse(operation, answer, millisLeft));
   }
 
   /**
    * Builds the response to a write. The body is a counter's new sum, or the value if the caller
    * requested it. The {@code meta} headers identify the group that served the request.
    */
-  private WebResponse writeResponse(KvRequest.Write operation, KvAnswer answer) {
+  private WebResponse writeResponse(
+      KvRequest.Write operation, KvAnswer answer, OptionalLong millisLeft) {
     int status = KvCalls.status(operation, answer);
     if (answer.outcome() != OutcomeCode.APPLIED || status == 404) {
-      return WebResponse.problem(calls.problem(answer));
+      return WebResponse.problem(calls.problem(answer).withRemainingTtl(millisLeft));
     }
-    WebResponse response = new WebResponse(status).meta(calls.responseMeta(answer));
+    WebResponse response =
+        new WebResponse(status).meta(calls.responseMeta(answer)).remainingTtl(millisLeft);
     if (!operation.message().hasDelete()) {
       response.header("ETag", Preconditions.etag(KvCalls.revision(answer)));
     }
@@ -243,27 +239,28 @@ final class KvApi {
    */
   private CompletableFuture<WebResponse> wrongTypeResponse(
       WebRequest request, KvRequest.Read get, KvAnswer.Failed failed) {
-    WebResponse refusal = WebResponse.problem(calls.problem(failed));
+    HttpProblem refusal = calls.problem(failed);
     return request
         .permit()
         .readExpiry(get, new CallOptions(RemainingTtl.MAX_READ_NANOS, null))
         .thenApply(answer ->
             answer instanceof KvAnswer.Found found
-                ? withExpiryHeader(refusal.meta(calls.responseMeta(found)), RemainingTtl.of(found))
+                ? WebResponse.problem(refusal.withRemainingTtl(RemainingTtl.of(found)))
+                    .meta(calls.responseMeta(found))
                     .header("ETag", Preconditions.etag(found.revision()))
-                : refusal);
+                : WebResponse.problem(refusal));
   }
 
   private WebResponse response(KvAnswer.Found found, boolean head, Preconditions conditions) {
     if (conditions.failsIfMatch(found.revision())) {
       KvAnswer failed = new KvAnswer.ConditionFailed(found.group(), found.term(), found.revision());
-      return withExpiryHeader(WebResponse.problem(calls.problem(failed)), RemainingTtl.of(found));
+      return WebResponse.problem(calls.problem(failed).withRemainingTtl(RemainingTtl.of(found)));
     }
     String etag = Preconditions.etag(found.revision());
     boolean unchanged = conditions.failsIfNoneMatch(found.revision());
     WebResponse response =
-        withExpiryHeader(
-                withNoSniff(new WebResponse(unchanged ? 304 : 200)), RemainingTtl.of(found))
+        withNoSniff(new WebResponse(unchanged ? 304 : 200))
+            .remainingTtl(RemainingTtl.of(found))
             .header("ETag", etag)
             .header("X-Flotilla-Change-Revision", Long.toString(found.changeRevision()))
             .meta(calls.responseMeta(found));

@@ -132,6 +132,8 @@ final class ListApi {
       }
       if (key.expiresAtMillis() > 0) {
         json.raw(",\"expires_at_millis\":").number(key.expiresAtMillis());
+        json.raw(",\"expires_in_millis\":")
+            .number(Math.max(0, key.expiresAtMillis() - key.clockMillis()));
       }
       if (key.value() != null) {
         json.raw(",").bytes("value", key.value());

@@ -76,7 +76,8 @@ enum OperationParser {
   private static final Map<String, List<String>> FIELDS =
       Map.of(
           "get", List.of("key"),
-          "put", List.of("key", "value", "ttl", "if_revision", "if_absent", "if_present"),
+          "put",
+              List.of("key", "value", "ttl", "keep_ttl", "if_revision", "if_absent", "if_present"),
           "delete", List.of("key", "if_revision", "if_present", "return_value"),
           "touch", List.of("key", "ttl", "if_revision", "if_present", "return_value"),
           "add", List.of("key", "delta", "min", "max", "ttl"));
@@ -85,7 +86,7 @@ enum OperationParser {
   private static final Map<String, List<String>> TRANSACTION_FIELDS =
       Map.of(
           "get", fieldsPlus("get", CHANGE_REVISION),
-          "put", fieldsPlus("put", CHANGE_REVISION, "keep_ttl"),
+          "put", fieldsPlus("put", CHANGE_REVISION),
           "delete", fieldsPlus("delete", CHANGE_REVISION),
           "touch", fieldsPlus("touch", CHANGE_REVISION),
           "add", fieldsPlus("add", CHANGE_REVISION),
@@ -233,9 +234,6 @@ enum OperationParser {
       return Command.newBuilder().setCheck(check).build();
     }
     Command write = write(op, json).message();
-    if (flag(json, "keep_ttl")) {
-      return Command.newBuilder().setPut(write.getPut().toBuilder().setKeepTtl(true)).build();
-    }
     return write.hasAdd() && json.has(CHANGE_REVISION)
         ? Command.newBuilder()
             .setAdd(write.getAdd().toBuilder().setCondition(condition(json)))
@@ -254,7 +252,13 @@ enum OperationParser {
         long max = json.has("max") ? number(json, "max") : Long.MAX_VALUE;
         yield Writes.add(key, number(json, "delta"), min, max, ttl);
       }
-      default -> Writes.put(key, bytes(json, "value", "value_base64"), condition(json), ttl);
+      default ->
+          Writes.put(
+              key,
+              bytes(json, "value", "value_base64"),
+              condition(json),
+              ttl,
+              flag(json, "keep_ttl"));
     };
   }
 

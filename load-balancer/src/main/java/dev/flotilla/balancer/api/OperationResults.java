@@ -3,12 +3,20 @@ package dev.flotilla.balancer.api;
 import dev.flotilla.balancer.calls.KvCalls;
 import dev.flotilla.balancer.http.JsonBytes;
 import dev.flotilla.client.routing.request.KvAnswer;
+import java.util.OptionalLong;
 
 /**
  * Writes the JSON fields that the per-operation results of batches and transactions have in common.
  */
 final class OperationResults {
   private OperationResults() {}
+
+  /** Appends a key's remaining TTL after a comma, if there is one. */
+  static void appendRemainingTtl(JsonBytes json, OptionalLong millis) {
+    if (millis.isPresent()) {
+      json.raw(",\"expires_in_millis\":").number(millis.getAsLong());
+    }
+  }
 
   /**
    * Appends the fields of an operation that was applied, each after a comma. The change revision is

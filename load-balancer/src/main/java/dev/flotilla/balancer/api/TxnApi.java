@@ -16,8 +16,11 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.operation.CommandOperation;
 import java.io.IOException;
 import java.io.OutputStream;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.IntFunction;
+import java.util.function.LongSupplier;
 
 /**
  * Serves {@code POST /v1/kv:txn}, which applies up to 1,000 operations atomically. With {@code
@@ -65,48 +68,63 @@ final class TxnApi {
    */
   private CompletableFuture<WebResponse> execute(
       WebRequest request, KvRequest.Txn txn, CallOptions options) {
+    LongSupplier readBudget = RemainingTtl.readBudget(options);
     return request
         .permit()
         .execute(txn, options)
-        .thenApply(answer ->
-            switch (answer) {
-              case KvAnswer.Committed committed -> response(txn, committed);
-              case KvAnswer.OpFailed failed -> WebResponse.problem(calls.problem(txn, failed));
-              default ->
-                  WebResponse.problem(
-                      calls.problem(KvCalls.withRetryWarning(txn, options, answer)));
-            });
+        .thenCompose(answer ->
+            RemainingTtl.afterTransaction(txn, answer, request.permit(), readBudget)
+                .thenApply(
+                    ttls -> response(txn, KvCalls.withRetryWarning(txn, options, answer), ttls)));
+  }
+
+  private WebResponse response(KvRequest.Txn txn, KvAnswer answer, IntFunction<OptionalLong> ttls) {
+    return switch (answer) {
+      case KvAnswer.Committed committed -> results(txn, committed, ttls);
+      case KvAnswer.OpFailed failed ->
+          WebResponse.problem(calls.problem(txn, failed).withRemainingTtl(ttls.apply(failed.op())));
+      default -> WebResponse.problem(calls.problem(answer));
+    };
   }
 
   /**
    * Builds the response, whose {@code meta} headers identify the group that served it. Large values
    * are streamed, because JSON escaping can make them six times as large.
    */
-  private WebResponse response(KvRequest.Txn txn, KvAnswer.Committed committed) {
+  private WebResponse results(
+      KvRequest.Txn txn, KvAnswer.Committed committed, IntFunction<OptionalLong> ttls) {
     WebResponse response = new WebResponse(200).meta(calls.responseMeta(committed));
     int valueBytes = committed.valueBytes();
     if (valueBytes > AdmissionControl.SMALL_BYTES) {
-      return response.stream(WebResponse.JSON, out -> stream(txn, committed, out));
+      return response.stream(WebResponse.JSON, out -> stream(txn, committed, ttls, out));
     }
     JsonBytes json = new JsonBytes(valueBytes + 64 * txn.ops().size()).raw(BEGIN);
     for (int i = 0; i < txn.ops().size(); i++) {
-      appendResult(json, txn, committed, i);
+      appendResult(json, txn, committed, i, ttls.apply(i));
     }
     return response.body(WebResponse.JSON, json.raw(END).toBuffer());
   }
 
-  private static void stream(KvRequest.Txn txn, KvAnswer.Committed committed, OutputStream out)
+  private static void stream(
+      KvRequest.Txn txn,
+      KvAnswer.Committed committed,
+      IntFunction<OptionalLong> ttls,
+      OutputStream out)
       throws IOException {
     JsonBytes json = new JsonBytes(256).raw(BEGIN);
     for (int i = 0; i < txn.ops().size(); i++) {
-      appendResult(json, txn, committed, i);
+      appendResult(json, txn, committed, i, ttls.apply(i));
       json.drainTo(out);
     }
     json.raw(END).drainTo(out);
   }
 
   private static void appendResult(
-      JsonBytes json, KvRequest.Txn txn, KvAnswer.Committed committed, int index) {
+      JsonBytes json,
+      KvRequest.Txn txn,
+      KvAnswer.Committed committed,
+      int index,
+      OptionalLong millisLeft) {
     Command op = txn.ops().get(index);
     json.raw(index == 0 ? "{\"status\":" : ",{\"status\":");
     // A check only tests a condition, so it has no result.
@@ -121,9 +139,9 @@ final class TxnApi {
     // absent key.
     if (answer instanceof KvAnswer.Absent) {
       json.raw(",\"change_revision\":0");
-    } else if (answer instanceof KvAnswer.Found found) {
-      RemainingTtl.of(found).ifPresent(left -> json.raw(",\"expires_in\":").string(left + "ms"));
     }
+    millisLeft.ifPresent(left -> json.raw(",\"expires_in\":").string(left + "ms"));
+    OperationResults.appendRemainingTtl(json, millisLeft);
     json.raw("}");
   }
 }

@@ -122,6 +122,13 @@ final class WatchApi {
         } else if (!deleted) {
           json.raw(",").bytes("value", event.getKv().getValue());
         }
+        if (deleted) {
+          json.raw(",\"cause\":")
+              .string(event.getExpired() ? "expired" : event.getEvicted() ? "evicted" : "deleted");
+        } else if (event.getExpiresAtMillis() != 0) {
+          json.raw(",\"expires_at_millis\":").number(event.getExpiresAtMillis());
+          json.raw(",\"expires_in_millis\":").number(event.getExpiresInMillis());
+        }
         json.raw("}");
         separator = ",";
       }

@@ -18,11 +18,16 @@ public final class Writes {
   private Writes() {}
 
   public static Write put(byte[] key, byte[] value, Condition condition, long ttlMillis) {
+    return put(key, value, condition, ttlMillis, /* keepTtl= */ false);
+  }
+
+  static Write put(byte[] key, byte[] value, Condition condition, long ttlMillis, boolean keepTtl) {
     Put.Builder put =
         Put.newBuilder()
             .setKey(unsafeWrap(key))
             .setValue(unsafeWrap(value))
-            .setTtlMillis(ttlMillis);
+            .setTtlMillis(ttlMillis)
+            .setKeepTtl(keepTtl);
     if (condition.getTestCase() != Condition.TestCase.TEST_NOT_SET) {
       put.setCondition(condition); // an empty condition would waste log space
     }

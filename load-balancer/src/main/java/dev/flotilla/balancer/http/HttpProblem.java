@@ -3,6 +3,7 @@ package dev.flotilla.balancer.http;
 import dev.flotilla.balancer.http.WebResponse.ResponseMeta;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import io.netty.handler.codec.http.HttpResponseStatus;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
@@ -27,6 +28,9 @@ public final class HttpProblem extends RuntimeException {
   /** The index of the transaction's operation that caused the problem, or -1 if there is none. */
   private final int operationIndex;
 
+  /** The remaining TTL of the key that caused the problem, or -1 if it has none or is unknown. */
+  private final long expiresInMillis;
+
   public HttpProblem(
       int status,
       String code,
@@ -34,7 +38,7 @@ public final class HttpProblem extends RuntimeException {
       boolean retryable,
       ResponseMeta meta,
       String detail) {
-    this(status, code, outcome, retryable, meta, detail, -1);
+    this(status, code, outcome, retryable, meta, detail, -1, -1);
   }
 
   private HttpProblem(
@@ -44,7 +48,8 @@ public final class HttpProblem extends RuntimeException {
       boolean retryable,
       ResponseMeta meta,
       String detail,
-      int operationIndex) {
+      int operationIndex,
+      long expiresInMillis) {
     super(detail, null, false, false);
     this.status = status;
     this.code = code;
@@ -52,6 +57,7 @@ public final class HttpProblem extends RuntimeException {
     this.retryable = retryable;
     this.meta = meta;
     this.operationIndex = operationIndex;
+    this.expiresInMillis = expiresInMillis;
   }
 
   /**
@@ -59,7 +65,18 @@ public final class HttpProblem extends RuntimeException {
    * appears in the JSON field "op".
    */
   public HttpProblem ofOperation(int index, String newDetail) {
-    return new HttpProblem(status, code, outcome, retryable, meta, newDetail, index);
+    return new HttpProblem(
+        status, code, outcome, retryable, meta, newDetail, index, expiresInMillis);
+  }
+
+  /** Returns a copy that tells the key's remaining TTL, if there is one. */
+  public HttpProblem withRemainingTtl(OptionalLong millis) {
+    return new HttpProblem(
+        status, code, outcome, retryable, meta, detail(), operationIndex, millis.orElse(-1));
+  }
+
+  OptionalLong remainingTtl() {
+    return expiresInMillis < 0 ? OptionalLong.empty() : OptionalLong.of(expiresInMillis);
   }
 
   /**
@@ -187,6 +204,7 @@ public final class HttpProblem extends RuntimeException {
             .put("outcome", outcome.text())
             .put("retryable", retryable)
             .put("group", meta.group().equals(ResponseMeta.NO_GROUP) ? null : meta.group());
+    remainingTtl().ifPresent(millis -> document.put("expires_in_millis", millis));
     return operationIndex < 0 ? document : document.put("op", operationIndex);
   }
 

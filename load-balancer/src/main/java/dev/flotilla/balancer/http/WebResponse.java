@@ -21,6 +21,7 @@ import java.time.format.DateTimeFormatter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.OptionalLong;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.node.ObjectNode;
 
@@ -98,7 +99,13 @@ public final class WebResponse {
   public static WebResponse problem(HttpProblem problem) {
     return new WebResponse(problem.status())
         .body(PROBLEM_JSON, ByteBuffer.wrap(JsonBody.bytes(problem.document())))
+        .remainingTtl(problem.remainingTtl())
         .errorHeaders(problem);
+  }
+
+  /** Adds the header with a key's remaining TTL, if there is one. */
+  public WebResponse remainingTtl(OptionalLong millis) {
+    return millis.isEmpty() ? this : header("X-Flotilla-Expires-In", millis.getAsLong() + "ms");
   }
 
   /** Adds the headers that every error has, whatever its body format. */

@@ -87,6 +87,7 @@ paths:
           in: query
           description: "Time to live: a duration such as `500ms`, `1h30m` or `7d`. Default: no expiry."
           schema: {type: string, example: "30s"}
+        - {name: keep_ttl, in: query, description: "A present key keeps its expiry; `ttl` applies to a new one.", schema: {type: boolean, default: false}}
       requestBody:
         required: true
         content: {application/octet-stream: {schema: {type: string, format: binary}}}
@@ -98,6 +99,7 @@ paths:
             X-Flotilla-Term: {schema: {type: integer, format: int64}}
             X-Flotilla-Revision: {schema: {type: integer, format: int64}}
             ETag: {schema: {type: string}, description: The key's revision in quotes.}
+            X-Flotilla-Expires-In: &timeLeft {schema: {type: string}, description: "The key's remaining TTL, if the request has a TTL."}
         "201": {description: The key is new., headers: *originAndTag}
         "400": {$ref: "#/components/responses/BadRequest"}
         "409": {$ref: "#/components/responses/SessionExpired"}
@@ -143,16 +145,11 @@ paths:
       responses:
         "200":
           description: The key existed; the body is the sum, or the value.
-          headers: &counted
-            X-Flotilla-Group: {schema: {type: string}}
-            X-Flotilla-Term: {schema: {type: integer, format: int64}}
-            X-Flotilla-Revision: {schema: {type: integer, format: int64}}
-            ETag: {schema: {type: string}, description: The key's revision in quotes.}
-            X-Flotilla-Expires-In: &timeLeft {schema: {type: string}, description: "The key's remaining TTL, if the request has a TTL."}
+          headers: *originAndTag
           content: &sumOrValue
             text/plain: {schema: {type: string, example: "42"}}
             application/octet-stream: {schema: {type: string, format: binary}}
-        "201": {description: The key is new; the body is the sum., headers: *counted, content: *sumOrValue}
+        "201": {description: The key is new; the body is the sum., headers: *originAndTag, content: *sumOrValue}
         "204": {description: The TTL was updated., headers: *originAndTag}
         "400": {$ref: "#/components/responses/BadRequest"}
         "404": {$ref: "#/components/responses/NotFound"}
@@ -287,6 +284,7 @@ paths:
                         bytes: {type: integer, format: int64, description: "Only for a Redis collection: the bytes of its name and its internal records, as `/api/sizes` counts them."}
                         type: {type: string, description: "Only for a Redis collection, which has no value here: `hash`, `list`, `set`, `zset` or `stream`."}
                         expires_at_millis: {type: integer, format: int64, description: "The expiry time, on the group's clock; only for a key with a TTL."}
+                        expires_in_millis: {type: integer, format: int64, description: "The remaining TTL; only for a key with a TTL."}
                         value: {type: string, description: Present if the bytes are valid UTF-8.}
                         value_base64: {type: string, description: Present if the bytes are not valid UTF-8.}
                   cursor: {type: string, nullable: true}
@@ -334,9 +332,8 @@ paths:
       operationId: watchKeys
       description: |
         Server-sent events. `changes` has the changes of some keys since the last event, in order for each key:
-        `{"changes":[{"type":"put","key":"a","revision":5,"value":"1"},{"type":"delete","key":"b","revision":6}]}`. An
-        expiry is reported as a delete. Keys and values that are not UTF-8 are sent as `key_base64` and `value_base64`.
-        A change to a Redis collection has no value, but a `value_type` such as `hash`.
+        `{"changes":[{"type":"put","key":"a","revision":5,"value":"1"},{"type":"delete","key":"b","revision":6,"cause":"expired"}]}`.
+        The response's schema describes the `data` of one event. A change of only the TTL sends no event.
 
         `position` has no changes, `{"changes":[]}`, and only a newer id. The first one confirms that the watch has started.
 
@@ -350,7 +347,7 @@ paths:
         - {name: after, in: query, description: "The same as Last-Event-ID; the header takes precedence.", schema: {type: string}}
         - {name: Last-Event-ID, in: header, description: "The id of the last event. Default: only future changes.", schema: {type: string}}
       responses:
-        "200": {description: The changes., content: {text/event-stream: {schema: {type: string}}}}
+        "200": {description: "The changes, as `text/event-stream`.", content: {text/event-stream: {schema: {$ref: "#/components/schemas/WatchEvent"}}}}
         "400": {$ref: "#/components/responses/BadRequest"}
         default: {$ref: "#/components/responses/Internal"}
   /v1/kv:batch:
@@ -388,6 +385,7 @@ paths:
                       value: {type: string, description: UTF-8 text.}
                       value_base64: {type: string, description: Any bytes.}
                       ttl: {type: string}
+                      keep_ttl: {type: boolean, description: Applies to put. A present key keeps its expiry; `ttl` applies to a new one.}
                       if_revision: {type: integer, format: int64}
                       if_absent: {type: boolean}
                       if_present: {type: boolean}
@@ -498,12 +496,13 @@ paths:
                         revision: {type: integer, format: int64}
                         change_revision: {type: integer, format: int64, description: Returned by a get; 0 for an absent key. A touch also increases it.}
                         sum: {type: integer, format: int64, description: Returned by an add.}
-                        expires_in: {type: string, description: "The remaining TTL, such as `29500ms`. Returned by a get of a key with a TTL."}
+                        expires_in: {type: string, description: "`expires_in_millis` as a duration, such as `29500ms`."}
+                        expires_in_millis: {type: integer, format: int64, description: "The key's remaining TTL, for a get and for a write that has `ttl`. If a write has kept an earlier TTL, it is read just after the transaction."}
                         value: {type: string, description: Present if the bytes are valid UTF-8.}
                         value_base64: {type: string, description: Present if the bytes are not valid UTF-8.}
         "400": {$ref: "#/components/responses/BadRequest"}
         "409": {$ref: "#/components/responses/NotANumber"}
-        "412": {description: "PRECONDITION_FAILED or OUT_OF_BOUNDS; no operation had an effect.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
+        "412": {description: "PRECONDITION_FAILED or OUT_OF_BOUNDS; no operation had an effect.", headers: {X-Flotilla-Expires-In: *timeLeft}, content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "413": {description: "TOO_LARGE: a key, a value, the transaction or its response exceeds a limit.", content: {application/problem+json: {schema: {$ref: "#/components/schemas/Problem"}}}}
         "415": {$ref: "#/components/responses/UnsupportedMediaType"}
         "429": {$ref: "#/components/responses/Overloaded"}
@@ -1732,6 +1731,25 @@ components:
         retryable: {type: boolean, description: Whether the same request may succeed later.}
         group: {type: string, nullable: true}
         op: {type: integer, description: "The index, from 0, of the operation that made a transaction fail."}
+        expires_in_millis: {type: integer, format: int64, description: "The key's remaining TTL, if the response has `X-Flotilla-Expires-In`."}
+    WatchEvent:
+      type: object
+      properties:
+        changes: {type: array, items: {$ref: "#/components/schemas/WatchChange"}, description: Missing in the event `missed`.}
+    WatchChange:
+      type: object
+      required: [type, revision]
+      properties:
+        type: {type: string, enum: [put, delete]}
+        key: {type: string, description: Present if the bytes are valid UTF-8.}
+        key_base64: {type: string, description: Present if the bytes are not valid UTF-8.}
+        revision: {type: integer, format: int64}
+        value: {type: string, description: Present in a put if the bytes are valid UTF-8.}
+        value_base64: {type: string, description: Present in a put if the bytes are not valid UTF-8.}
+        value_type: {type: string, description: "Only for a Redis collection, which has no value here; for example `hash`."}
+        cause: {type: string, enum: [deleted, expired, evicted], description: Only for a delete.}
+        expires_at_millis: {type: integer, format: int64, description: "The expiry time, on the group's clock; only for a put of a key with a TTL."}
+        expires_in_millis: {type: integer, format: int64, description: "The TTL that remained at the time of the put."}
     Member:
       type: object
       properties:

@@ -59,7 +59,8 @@ final class BatchApiTest {
         .isEqualTo(
             "{\"results\":["
                 + ("{\"status\":201" + head + ",\"revision\":" + (base + 1) + "},")
-                + ("{\"status\":200" + head + ",\"revision\":" + (base + 2) + "},")
+                + ("{\"status\":200" + head + ",\"revision\":" + (base + 2))
+                + ",\"expires_in_millis\":300000},"
                 + ("{\"status\":200" + head + ",\"revision\":" + (base + 1))
                 + (",\"change_revision\":" + (base + 1) + ",\"value\":\"ü\"},")
                 + ("{\"status\":201" + head + ",\"revision\":" + (base + 3) + "},")
@@ -96,7 +97,8 @@ final class BatchApiTest {
         .isEqualTo(
             "{\"results\":[{\"status\":201,\"sum\":5,\"expires_in_millis\":60000},"
                 + "{\"status\":412,\"retryable\":false,},"
-                + "{\"status\":204,},{\"status\":200,\"value\":\"todo\"},"
+                + "{\"status\":204,\"expires_in_millis\":60000},"
+                + "{\"status\":200,\"value\":\"todo\",\"expires_in_millis\":60000},"
                 + "{\"status\":200,\"value\":\"todo\"},{\"status\":404,}]}");
   }
 

@@ -278,7 +278,9 @@ final class FakeKv implements KvService {
         if (!holds(put.getCondition(), before)) {
           yield new KvAnswer.ConditionFailed(group(key), TERM, revisionOf(before));
         }
-        entries.put(key, new Entry(put.getValue(), ++revision, put.getTtlMillis()));
+        long ttlMillis =
+            put.getKeepTtl() && before != null ? before.ttlMillis() : put.getTtlMillis();
+        entries.put(key, new Entry(put.getValue(), ++revision, ttlMillis));
         yield new KvAnswer.Written(group(key), TERM, revision, before != null);
       }
       case DELETE -> {

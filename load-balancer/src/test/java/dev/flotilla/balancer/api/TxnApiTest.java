@@ -84,8 +84,8 @@ final class TxnApiTest {
 
     assertThat(response.body().replaceAll("(revision\":)[1-9]\\d*", "$1R").replace('"', '\''))
         .isEqualTo(
-            "{'results':[{'status':200},{'status':201,'revision':R},"
-                + "{'status':200,'revision':R,'change_revision':R,'value_base64':'/g==','expires_in':'2000ms'},"
+            "{'results':[{'status':200},{'status':201,'revision':R,'expires_in':'2000ms','expires_in_millis':2000},"
+                + "{'status':200,'revision':R,'change_revision':R,'value_base64':'/g==','expires_in':'2000ms','expires_in_millis':2000},"
                 + "{'status':201,'revision':R,'sum':10},{'status':200,'revision':R,'value':'10'},"
                 + "{'status':404,'revision':0},{'status':404,'change_revision':0}]}");
     assertThat(txn().body()).isEqualTo("{\"results\":[]}");

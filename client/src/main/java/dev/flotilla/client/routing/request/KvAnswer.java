@@ -243,6 +243,7 @@ public sealed interface KvAnswer extends GroupAnswer {
    * @param collectionBytes the size of a Redis collection, including its name and its separately
    *     stored B+tree pages; 0 for a string, or if the node runs release 0.4, which does not report
    *     it
+   * @param clockMillis the group's clock, or 0 if the key has come through a balancer
    */
   record Key(
       ByteString name,
@@ -251,7 +252,19 @@ public sealed interface KvAnswer extends GroupAnswer {
       long expiresAtMillis,
       @Nullable ByteString value,
       ValueType type,
-      long collectionBytes) {
+      long collectionBytes,
+      long clockMillis) {
+    public Key(
+        ByteString name,
+        long revision,
+        long sizeBytes,
+        long expiresAtMillis,
+        @Nullable ByteString value,
+        ValueType type,
+        long collectionBytes) {
+      this(name, revision, sizeBytes, expiresAtMillis, value, type, collectionBytes, 0);
+    }
+
     /** Creates the entry of a string key. */
     public Key(
         ByteString name,

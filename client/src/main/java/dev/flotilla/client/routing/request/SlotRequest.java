@@ -284,7 +284,8 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
               key.getExpiresAtMillis(),
               key.hasValue() ? key.getValue() : null,
               key.getType(),
-              key.getCollectionBytes()));
+              key.getCollectionBytes(),
+              result.getClockMillis()));
     }
     return new KvAnswer.Keys(
         group,
