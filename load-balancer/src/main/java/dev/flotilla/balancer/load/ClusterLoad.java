@@ -68,6 +68,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
 
   final LoadCounter counter;
   final SlowLog slowLog;
+  private final RedisSlowLog redisSlowLog = new RedisSlowLog();
 
   private final KvService cluster;
   private final RouterEnvironment environment;
@@ -379,6 +380,13 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
               .ifPresent(read -> read.getSlowList().forEach(all::add));
           return new MergedSlowLog(own.settings(), all.oldestFirst().reversed(), sources(others));
         });
+  }
+
+  /** Fetches the Redis commands of the merged slow log, newest first. */
+  public CompletableFuture<List<RedisSlowLog.Numbered>> fetchRedisSlowLog() {
+    return fetchSlowLog()
+        .thenApply(
+            all -> redisSlowLog.update(all.slowLogSettings(), all.entries().reversed(), name));
   }
 
   /**

@@ -39,6 +39,7 @@ final class SlowLog implements OperationListener {
   private final InstantSource clock;
   private final LongAdder[] totals =
       Stream.generate(LongAdder::new).limit(CAUSES).toArray(LongAdder[]::new);
+  private final LongAdder redisCommands = new LongAdder();
   private final AtomicIntegerArray keptThisSecond = new AtomicIntegerArray(CAUSES);
   private final SlowLogDeduplicator deduplicator = new SlowLogDeduplicator();
 
@@ -95,6 +96,9 @@ final class SlowLog implements OperationListener {
       TimeSpent spent = operation.timeSpent();
       int cause = spent.longestPhase().ordinal();
       totals[cause].increment();
+      if (operation.protocol() == CallerProtocol.REDIS) {
+        redisCommands.increment();
+      }
       // A pipeline's commands that are slow for the same cause get one entry per second, unless a
       // threshold of 0 requests every command.
       if (keptThisSecond.get(cause) < MAX_PER_CAUSE_AND_SECOND
@@ -107,7 +111,7 @@ final class SlowLog implements OperationListener {
 
   private synchronized void add(SlowEntry.Builder entry) {
     lastId = Math.max(lastId + 1, ChronoUnit.MICROS.between(Instant.EPOCH, clock.instant()));
-    entries.add(entry.setId(lastId).build());
+    entries.add(entry.setId(lastId).setRedisCommands(redisCommands.sum()).build());
   }
 
   private SlowEntry.Builder entryOf(OperationRecord operation, TimeSpent spent) {

@@ -93,8 +93,11 @@ final class ConnectionCommands {
         LOADING,
         STALE,
         FAST);
-    // A container is a command that has only subcommands.
-    table.container("ACL", "Tells who a connection is.");
+    registerAcl(local);
+  }
+
+  static void registerAcl(LocalCommands local) {
+    local.table().group(CommandGroup.SERVER).container("ACL", "Tells who a connection is.");
     local.add(
         "ACL|WHOAMI",
         2,

@@ -92,6 +92,7 @@ final class SentinelCommands {
 
   private void registerConnection() {
     new ClientCommands(clients).registerCommon(local);
+    new TrackingCommands(clients).register(local);
     ConnectionCommands.registerHandshake(local);
     local.add(
         "PING [message]",
@@ -99,7 +100,7 @@ final class SentinelCommands {
         "Returns PONG, or the message.",
         SentinelCommands::ping,
         CommandFlag.RUNS_WHILE_SUBSCRIBED);
-    local.table().group(CommandGroup.SERVER);
+    ConnectionCommands.registerAcl(local);
     local.add("INFO [section [section ...]]", -1, "Describes this Sentinel.", this::info);
     local.add(
         "ROLE",

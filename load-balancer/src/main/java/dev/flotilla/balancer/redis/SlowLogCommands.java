@@ -8,9 +8,9 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.balancer.load.CallerProtocol;
 import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.KeyNames;
+import dev.flotilla.balancer.load.RedisSlowLog.Numbered;
 import dev.flotilla.balancer.load.SlowLogSettings;
 import dev.flotilla.client.meta.MetaException;
 import dev.flotilla.control.load.SlowEntries;
@@ -99,19 +99,20 @@ final class SlowLogCommands {
                     .toList()));
   }
 
-  private CompletableFuture<List<SlowEntry>> entriesFor(RedisClient client) {
+  private CompletableFuture<List<Numbered>> entriesFor(RedisClient client) {
     boolean seesAll = client.identity.hasPrivilege(Privilege.OBSERVE);
     String user = client.identity.user();
-    return load.fetchSlowLog()
-        .thenApply(slow ->
-            slow.entries().stream()
-                .filter(entry -> entry.getProtocol().equals(CallerProtocol.REDIS.text()))
-                .filter(entry -> seesAll || (entry.hasUser() && entry.getUser().equals(user)))
+    return load.fetchRedisSlowLog()
+        .thenApply(all ->
+            all.stream()
+                .filter(each ->
+                    seesAll || (each.entry().hasUser() && each.entry().getUser().equals(user)))
                 .toList());
   }
 
   /** Formats an entry for SLOWLOG GET. Client libraries expect exactly these six fields. */
-  private static Reply replyOf(SlowEntry entry, Permissions permissions) {
+  private static Reply replyOf(Numbered numbered, Permissions permissions) {
+    SlowEntry entry = numbered.entry();
     List<Reply> args = new ArrayList<>();
     for (String arg : entry.getCommand().toUpperCase(Locale.ROOT).split(" ", 2)) {
       args.add(Reply.bulk(arg));
@@ -130,7 +131,7 @@ final class SlowLogCommands {
       args.add(Reply.bulk("... (" + (entry.getArguments() - args.size()) + " more arguments)"));
     }
     return Reply.array(
-        Reply.integer(entry.getId()),
+        Reply.integer(numbered.number()),
         // An entry's id is its end time in microseconds since 1970.
         Reply.integer(TimeUnit.MICROSECONDS.toSeconds(entry.getId())),
         Reply.integer(entry.getMicros()),

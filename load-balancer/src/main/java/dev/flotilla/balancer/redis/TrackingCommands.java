@@ -183,14 +183,13 @@ final class TrackingCommands {
     if (!Arguments.is(args.get(2), "ON")) {
       throw Errors.syntax();
     }
-    if (!clients.host().hasFeatureLevel(Levels.V0_5)) {
+    if (client.port != PortKind.SENTINEL && !clients.host().hasFeatureLevel(Levels.V0_5)) {
       return CompletableFuture.completedFuture(clients.host().featureLevelError(Levels.V0_5));
     }
-    SessionTracking tracking = client.session.tracking();
-    TrackingMode mode = request.mode(tracking.mode());
+    TrackingMode mode = request.mode(client.session.tracking().mode());
     Long id = request.redirect;
     if (id == null) {
-      return tracking.turnOn(mode, null).thenApply(_ -> Reply.OK);
+      return turnOn(client, mode, null).thenApply(_ -> Reply.OK);
     }
     // Invalidations may be redirected only to a connection of the same user.
     String login = client.identity.principalName();
@@ -204,10 +203,20 @@ final class TrackingCommands {
               if (found.isEmpty()) {
                 throw new CommandError("ERR The client ID you want redirect to does not exist");
               }
-              return tracking.turnOn(mode, new Tracker.Redirect(id, found.getFirst()));
+              return turnOn(client, mode, new Tracker.Redirect(id, found.getFirst()));
             },
             client.loop)
         .thenApply(_ -> Reply.OK);
+  }
+
+  /** A Sentinel has no keys, and its clients, which may be anonymous, must learn of none. */
+  private static CompletableFuture<Boolean> turnOn(
+      RedisClient client, TrackingMode mode, Tracker.@Nullable Redirect redirect) {
+    if (client.port != PortKind.SENTINEL) {
+      return client.session.tracking().turnOn(mode, redirect);
+    }
+    client.session.tracking().turnOnWithoutKeys(mode, redirect);
+    return CompletableFuture.completedFuture(true);
   }
 
   private static Reply caching(RedisClient client, List<ByteString> args) {

@@ -16,9 +16,11 @@ import io.netty.handler.ssl.util.SelfSignedCertificate;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Locale;
 import java.util.Set;
 import javax.net.ssl.SSLSocket;
 import org.assertj.core.api.ThrowingConsumer;
@@ -78,6 +80,56 @@ final class SentinelPortTest {
     assertThat(client.call("HELLO 3")).contains("mode $8 sentinel");
     assertThat(client.call("SENTINEL MASTER m")).startsWith("%20 ");
     assertThat(port.requests).isEmpty();
+  }
+
+  /** rueidis and valkey-go turn tracking on for every connection. */
+  @Test
+  void trackingIsAcceptedAndWatchesNoKeys() throws IOException {
+    port.anonymousSentinel = true;
+    RespSocket client = port.connectToSentinel();
+    client.call("HELLO 3");
+    assertThat(client.call("CLIENT TRACKING ON OPTIN")).isEqualTo("+OK");
+    assertThat(client.call("CLIENT CACHING YES")).isEqualTo("+OK");
+    assertThat(client.call(ASK)).isEqualTo(B1);
+    assertThat(client.call("CLIENT TRACKINGINFO")).contains("optin");
+    assertThat(client.call("CLIENT TRACKING ON BCAST")).startsWith("-ERR You can't switch");
+    assertThat(client.call("CLIENT TRACKING OFF")).isEqualTo("+OK");
+    assertThat(client.call("CLIENT GETREDIR")).isEqualTo(":-1");
+    assertThat(client.call("CLIENT TRACKING ON BCAST")).isEqualTo("+OK");
+    assertThat(port.requests).isEmpty();
+
+    assertThat(port.connect().call("SET secret 1")).isEqualTo("+OK");
+    assertThat(client.call("PING")).isEqualTo("+PONG");
+  }
+
+  /**
+   * The list is COMMAND LIST of a Sentinel of Valkey 9, without the ACL commands that manage users.
+   */
+  @Test
+  void everyCommandOfASentinelExistsOrIsInTheManual() throws IOException {
+    String known = port.connectToSentinel().call("COMMAND LIST") + " ";
+    String manual = Files.readString(Path.of("../docs/develop/sentinel.md"));
+    String all =
+        """
+        acl|whoami auth client|caching client|getname client|getredir client|help client|id
+        client|info client|kill client|list client|no-evict client|pause client|reply client|setinfo
+        client|setname client|tracking client|trackinginfo client|unblock client|unpause
+        command|count command|docs command|getkeys command|getkeysandflags command|help command|info
+        command|list hello info ping psubscribe publish punsubscribe role sentinel|ckquorum
+        sentinel|config sentinel|debug sentinel|failover sentinel|flushconfig
+        sentinel|get-master-addr-by-name sentinel|get-primary-addr-by-name sentinel|help
+        sentinel|info-cache sentinel|is-master-down-by-addr sentinel|is-primary-down-by-addr
+        sentinel|master sentinel|masters sentinel|monitor sentinel|myid sentinel|pending-scripts
+        sentinel|primaries sentinel|primary sentinel|remove sentinel|replicas sentinel|reset
+        sentinel|sentinels sentinel|set sentinel|simulate-failure sentinel|slaves shutdown subscribe
+        unsubscribe\
+        """;
+
+    assertThat(all.split("\\s"))
+        .filteredOn(name -> !known.contains(" " + name + " "))
+        .extracting(name -> name.substring(name.indexOf('|') + 1).toUpperCase(Locale.ROOT))
+        .filteredOn(name -> !manual.contains(name + "`"))
+        .isEmpty();
   }
 
   @Test

@@ -49,6 +49,27 @@ final class SlowLogCommandsTest {
   }
 
   @Test
+  void idsCountTheSlowCommandsAlsoAfterAReset() throws IOException {
+    RespSocket client = port.connect();
+    client.call("CONFIG SET slowlog-log-slower-than 0 slowlog-max-len 2");
+    client.call("SET a 1");
+    long first = newestId(client);
+    assertThat(first).isLessThan(3);
+
+    for (int i = 0; i < 20; i++) {
+      client.call("SET a 1");
+    }
+    assertThat(newestId(client)).as("20 SETs and SLOWLOG GET").isEqualTo(first + 21);
+
+    client.call("SLOWLOG RESET");
+    assertThat(newestId(client)).isEqualTo(first + 23);
+  }
+
+  private static long newestId(RespSocket client) throws IOException {
+    return Long.parseLong(client.call("SLOWLOG GET 1").split(" ", -1)[2].substring(1));
+  }
+
+  @Test
   void wrongArgumentsChangeNothing() throws IOException {
     RespSocket client = port.connect();
 

@@ -13,6 +13,7 @@ import dev.flotilla.redis.resp.RespVersion;
 import dev.flotilla.redis.tracking.InvalidationInbox;
 import dev.flotilla.redis.tracking.Tracker;
 import dev.flotilla.redis.tracking.TrackingMode;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -123,6 +124,12 @@ public final class SessionTracking implements InvalidationInbox {
       source.setTracking(/* enabled= */ true, activeTracker.originTag());
       return context.trackedKeys().awaitWatch();
     });
+  }
+
+  /** Sets the mode of a connection that can read no keys, and so needs no tracker. */
+  public void turnOnWithoutKeys(TrackingMode newMode, Tracker.@Nullable Redirect newRedirect) {
+    mode = new TrackingMode(newMode.scope(), Collections.emptyNavigableSet(), newMode.noLoop());
+    redirect = newRedirect;
   }
 
   public void turnOff() {
