@@ -14,6 +14,7 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.security.Security;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
@@ -29,6 +30,8 @@ public final class Main {
   /** The commands that run a server, and may therefore log to standard output. */
   private static final List<String> SERVER_COMMANDS = List.of("up", "node", "balancer");
 
+  private static final String NEGATIVE_TTL = "networkaddress.cache.negative.ttl";
+
   private Main() {}
 
   public static void main(String[] arguments) {
@@ -39,6 +42,7 @@ public final class Main {
     }
     // Scripts parse the output, and some locales format numbers with non-ASCII digits.
     Locale.setDefault(Locale.ROOT);
+    limitNameCache();
     // Netty derives its channel ids from a MAC address, and warns on a machine without one.
     System.getProperties().putIfAbsent("io.netty.machineId", "02:00:00:00:00:00");
     // Records the write errors that PrintStream swallows, so that lost output causes a failing exit
@@ -65,6 +69,17 @@ public final class Main {
     stdout.flush();
     // Libraries may leave non-daemon threads behind, which would keep the JVM alive after a return.
     System.exit(output.exitCode(code));
+  }
+
+  /**
+   * Makes Java forget "no such name" after a second, because the name of a pod vanishes while it
+   * restarts. Java's own default of ten seconds is a security property, which takes precedence over
+   * the system property.
+   */
+  static void limitNameCache() {
+    if ("10".equals(Security.getProperty(NEGATIVE_TTL))) {
+      Security.setProperty(NEGATIVE_TTL, System.getProperty("sun.net.inetaddr.negative.ttl", "1"));
+    }
   }
 
   /**

@@ -32,6 +32,15 @@ final class StartScriptLimitTest {
           0::/a/b         | a/memory.max=16384                                              | 6144
           # Containers, which see their own group as the root.
           0::/            | memory.max=16384                                                | 16384
+          # A container that runs systemd is a machine for its services, and so is a slice with a limit.
+          0::/s/n.service | memory.max=16384 s/n.service/memory.max=max                     | 4096
+          0::/s/n.service | memory.max=3072 s/n.service/memory.max=max                      | 1024
+          0::/s/n.service | memory.max=1536 s/n.service/memory.max=max                      | 768
+          0::/s/n.service | memory.max=768 s/n.service/memory.max=max                       | 512
+          0::/s/n.service | memory.max=16384 s/n.service/memory.max=12288                   | 12288
+          0::/s/n.service | s/memory.max=4096 s/n.service/memory.max=max                    | 1024
+          0::/s/1.scope   | memory.max=16384 s/1.scope/memory.max=max                       | 4096
+          4:memory:/x/s/n.service | memory/memory.limit_in_bytes=16384                      | 4096
           4:memory:/pod/x | memory/memory.limit_in_bytes=16384                              | 16384
           4:memory:/pod/x | memory/memory.limit_in_bytes=none memory/memory.stat=768        | 768
           4:cpu,memory:/a/b | memory/a/b/memory.limit_in_bytes=none memory/a/memory.limit_in_bytes=768 | 768

@@ -1,5 +1,6 @@
 package dev.flotilla.net;
 
+import dev.flotilla.proto.task.WarningLimit;
 import dev.flotilla.tls.Credentials;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler.Sharable;

@@ -12,11 +12,13 @@ import java.net.UnknownHostException;
 import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.Executor;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves host names that gRPC rejects as invalid in a URI, such as {@code stack_n1}. Container
- * networks use such names.
+ * Resolves host names with no cache but Java's. gRPC's own resolver keeps an address for 30
+ * seconds, in which a restarted pod has long got another, and rejects names that are invalid in a
+ * URI, such as the {@code stack_n1} of a container network.
  */
 final class HostNameResolver extends NameResolver {
   private static final String SCHEME = "flotilla-host";
@@ -24,17 +26,13 @@ final class HostNameResolver extends NameResolver {
   private final String host;
   private final int port;
   private final Executor executor;
+  private final AtomicBoolean resolving = new AtomicBoolean();
   private @Nullable Listener2 listener;
 
   private HostNameResolver(String host, int port, Executor executor) {
     this.host = host;
     this.port = port;
     this.executor = executor;
-  }
-
-  /** Whether gRPC's own resolver accepts the name. */
-  static boolean isValidUriHost(String host) {
-    return URI.create("//" + host).getHost() != null;
   }
 
   /**
@@ -46,7 +44,8 @@ final class HostNameResolver extends NameResolver {
 
   @Override
   public String getServiceAuthority() {
-    return "node"; // the server ignores the authority
+    // Nodes ignore the authority, but a service mesh may route by it.
+    return URI.create("//" + host).getHost() == null ? "node" : host + ":" + port;
   }
 
   @Override
@@ -58,8 +57,16 @@ final class HostNameResolver extends NameResolver {
   @Override
   public void refresh() {
     Listener2 current = listener;
-    if (current != null) {
-      executor.execute(() -> current.onResult(resolve()));
+    if (current != null && resolving.compareAndSet(false, true)) {
+      executor.execute(() -> {
+        ResolutionResult result;
+        try {
+          result = resolve();
+        } finally {
+          resolving.set(false);
+        }
+        current.onResult(result);
+      });
     }
   }
 
@@ -72,7 +79,9 @@ final class HostNameResolver extends NameResolver {
                   .map(address -> new EquivalentAddressGroup(new InetSocketAddress(address, port)))
                   .toList());
     } catch (UnknownHostException e) {
-      addresses = StatusOr.fromStatus(Status.UNAVAILABLE.withDescription("unknown host " + host));
+      addresses =
+          StatusOr.fromStatus(
+              Status.UNAVAILABLE.withDescription("unknown host " + host).withCause(e));
     }
     return ResolutionResult.newBuilder().setAddressesOrError(addresses).build();
   }

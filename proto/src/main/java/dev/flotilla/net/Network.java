@@ -319,7 +319,7 @@ public final class Network implements AutoCloseable {
     return address
         .literalAddress()
         .map(NettyChannelBuilder::forAddress)
-        .orElseGet(() -> byName(address))
+        .orElseGet(() -> NettyChannelBuilder.forTarget(HostNameResolver.target(address)))
         .eventLoopGroup(loop)
         .channelType(channelType, InetSocketAddress.class)
         .directExecutor()
@@ -334,12 +334,6 @@ public final class Network implements AutoCloseable {
         .keepAliveWithoutCalls(true)
         .keepAliveTime(CLIENT_PING_SECONDS, TimeUnit.SECONDS)
         .keepAliveTimeout(USER_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);
-  }
-
-  private static NettyChannelBuilder byName(NodeAddress address) {
-    return HostNameResolver.isValidUriHost(address.host())
-        ? NettyChannelBuilder.forAddress(address.host(), address.port())
-        : NettyChannelBuilder.forTarget(HostNameResolver.target(address));
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.flotilla.net;
 
+import dev.flotilla.proto.task.WarningLimit;
 import io.grpc.Attributes;
 import io.grpc.Context;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;

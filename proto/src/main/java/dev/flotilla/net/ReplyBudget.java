@@ -1,5 +1,6 @@
 package dev.flotilla.net;
 
+import dev.flotilla.proto.task.WarningLimit;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;

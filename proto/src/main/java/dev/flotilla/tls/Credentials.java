@@ -56,6 +56,20 @@ public final class Credentials implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Credentials.class);
   private static final Duration RELOAD_INTERVAL = Duration.ofSeconds(2);
   private static final String PROTOCOL = "TLSv1.3";
+  static final String TLS_1_2 = "TLSv1.2";
+
+  /** The suites of TLS 1.3, and those of TLS 1.2 that have forward secrecy and AEAD. */
+  private static final List<String> MODERN_CIPHERS =
+      List.of(
+          "TLS_AES_128_GCM_SHA256",
+          "TLS_AES_256_GCM_SHA384",
+          "TLS_CHACHA20_POLY1305_SHA256",
+          "TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256",
+          "TLS_ECDHE_RSA_WITH_AES_128_GCM_SHA256",
+          "TLS_ECDHE_ECDSA_WITH_AES_256_GCM_SHA384",
+          "TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384",
+          "TLS_ECDHE_ECDSA_WITH_CHACHA20_POLY1305_SHA256",
+          "TLS_ECDHE_RSA_WITH_CHACHA20_POLY1305_SHA256");
 
   /**
    * The TLS implementation, which is BoringSSL if netty-tcnative is on the class path and loads.
@@ -91,6 +105,7 @@ public final class Credentials implements AutoCloseable {
   private final SslContext server;
   private final SslContext client;
   private volatile CertificateSet current;
+  private volatile boolean allowsTls12;
   private long reloadCount;
   private String lastError = "";
 
@@ -108,9 +123,12 @@ public final class Credentials implements AutoCloseable {
     this.server =
         build(
             GrpcSslContexts.configure(
-                SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), PROVIDER));
+                SslContextBuilder.forServer(keys).clientAuth(ClientAuth.REQUIRE), PROVIDER),
+            PROTOCOL);
     this.client =
-        build(GrpcSslContexts.configure(SslContextBuilder.forClient().keyManager(keys), PROVIDER));
+        build(
+            GrpcSslContexts.configure(SslContextBuilder.forClient().keyManager(keys), PROVIDER),
+            PROTOCOL);
   }
 
   /**
@@ -251,13 +269,18 @@ public final class Credentials implements AutoCloseable {
     return server;
   }
 
+  /** Makes later contexts of {@link #forPublicServer} accept TLS 1.2 too. */
+  public void allowTls12() {
+    allowsTls12 = true;
+  }
+
   /**
    * Returns a context for servers on which client certificates are optional.
    *
    * @param protocols the ALPN protocols in order of preference
    */
   public SslContext forPublicServer(String... protocols) {
-    return build(
+    SslContextBuilder builder =
         SslContextBuilder.forServer(keys)
             .sslProvider(PROVIDER)
             .clientAuth(ClientAuth.OPTIONAL)
@@ -266,7 +289,10 @@ public final class Credentials implements AutoCloseable {
                     ApplicationProtocolConfig.Protocol.ALPN,
                     ApplicationProtocolConfig.SelectorFailureBehavior.NO_ADVERTISE,
                     ApplicationProtocolConfig.SelectedListenerFailureBehavior.ACCEPT,
-                    protocols)));
+                    protocols));
+    return allowsTls12
+        ? build(builder.ciphers(MODERN_CIPHERS), PROTOCOL, TLS_1_2)
+        : build(builder, PROTOCOL);
   }
 
   /** Returns the context for gRPC channels. */
@@ -274,13 +300,13 @@ public final class Credentials implements AutoCloseable {
     return client;
   }
 
-  private SslContext build(SslContextBuilder builder) {
+  private SslContext build(SslContextBuilder builder, String... versions) {
     try {
       SslContext context =
           builder
               // Advertise no CAs in the handshake, because BoringSSL never reloads that list.
               .trustManager(new NoIssuersTrustManager(trust))
-              .protocols(PROTOCOL)
+              .protocols(versions)
               .sessionTimeout(SESSION_SECONDS)
               .build();
       if (context.sessionContext() instanceof OpenSslServerSessionContext serverSessions) {

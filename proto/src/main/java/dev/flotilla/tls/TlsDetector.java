@@ -1,5 +1,6 @@
 package dev.flotilla.tls;
 
+import dev.flotilla.proto.task.WarningLimit;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
@@ -7,8 +8,13 @@ import io.netty.handler.ssl.OptionalSslHandler;
 import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.util.AttributeKey;
+import java.net.SocketAddress;
+import java.util.List;
+import java.util.regex.Pattern;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The first handler of each connection to a port with TLS. Connections that begin with plain text
@@ -21,6 +27,13 @@ public final class TlsDetector extends OptionalSslHandler {
   private static final AttributeKey<Boolean> PLAIN_TEXT =
       AttributeKey.valueOf(TlsDetector.class, "plain-text");
 
+  private static final Logger LOG = LoggerFactory.getLogger(TlsDetector.class);
+  private static final WarningLimit VERSION_WARNINGS = new WarningLimit(System::nanoTime);
+
+  /** What BoringSSL and the JDK say about a client whose versions are all too old. */
+  private static final Pattern OLD_VERSION =
+      Pattern.compile("UNSUPPORTED_PROTOCOL|protocol_version");
+
   public TlsDetector(SslContext context) {
     super(context);
   }
@@ -28,6 +41,29 @@ public final class TlsDetector extends OptionalSslHandler {
   @Override
   public void handlerAdded(ChannelHandlerContext context) {
     context.channel().attr(IS_TLS_PORT).set(true);
+  }
+
+  @Override
+  protected SslHandler newSslHandler(ChannelHandlerContext context, SslContext sslContext) {
+    SslHandler tls = super.newSslHandler(context, sslContext);
+    // A failed engine no longer tells its versions.
+    boolean allowsTls12 = List.of(tls.engine().getEnabledProtocols()).contains(Credentials.TLS_1_2);
+    SocketAddress remote = context.channel().remoteAddress();
+    tls.handshakeFuture()
+        .addListener(handshake -> {
+          if (!handshake.isSuccess()
+              && OLD_VERSION.matcher(String.valueOf(handshake.cause().getMessage())).find()
+              && VERSION_WARNINGS.isDue()) {
+            LOG.warn(
+                "event=tls-handshake-refused remote={} reason=\"the client's TLS is older than {}\" remedy=\"{}\"",
+                remote,
+                allowsTls12 ? "1.2" : "1.3",
+                allowsTls12
+                    ? "Upgrade the client."
+                    : "Upgrade the client, or set tls.min-version to 1.2 and restart this process.");
+          }
+        });
+    return tls;
   }
 
   @Override

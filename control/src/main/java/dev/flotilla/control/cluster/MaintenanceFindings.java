@@ -11,6 +11,7 @@ import dev.flotilla.proto.admin.v1.BackupTargetStatus;
 import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.health.v1.FailingTask;
+import dev.flotilla.proto.task.Tasks;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -262,6 +263,15 @@ final class MaintenanceFindings {
 
   private void examineTasks(String process, List<FailingTask> tasks) {
     for (FailingTask task : tasks) {
+      if (task.getName().equals(Tasks.NATIVE_LIBRARIES)) {
+        add(
+            process,
+            Phrase.of("{it runs|they run} slower without ").then(task.getProblem()),
+            Phrase.of("remove the cause that event=native-fallback in {its log|their logs} names,")
+                .then(Phrase.of(" and restart {it|them}")),
+            Runbook.TASK_FAILING);
+        continue;
+      }
       add(
           process,
           Phrase.of("{its|their} task ")

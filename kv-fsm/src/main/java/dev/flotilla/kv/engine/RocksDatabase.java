@@ -202,6 +202,7 @@ final class RocksDatabase implements AutoCloseable {
         .setPinL0FilterAndIndexBlocksInCache(resources.canPinLevel0());
   }
 
+  @SuppressWarnings("deprecation") // No other option limits flushes and compactions separately.
   private Options options(RocksDbResources resources, int staggerIndex) {
     long memtableBytes = resources.options().memtableBytesPerEngine();
     return register(new Options())
@@ -222,8 +223,9 @@ final class RocksDatabase implements AutoCloseable {
         .setTargetFileSizeBase(TABLE_BYTES)
         .setTargetFileSizeMultiplier(2)
         .setMaxBytesForLevelBase(BASE_LEVEL_BYTES)
-        .setMaxBackgroundJobs(
-            resources.options().flushThreads() + resources.options().compactionThreads())
+        // Given only their sum, RocksDB would take three quarters for compactions, and add threads.
+        .setMaxBackgroundFlushes(resources.options().flushThreads())
+        .setMaxBackgroundCompactions(resources.options().compactionThreads())
         .setMaxSubcompactions(resources.options().compactionThreads())
         .setMaxOpenFiles(MAX_OPEN_TABLES)
         .setMaxFileOpeningThreads(2)

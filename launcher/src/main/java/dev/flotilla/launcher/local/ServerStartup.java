@@ -10,11 +10,13 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.node.LogFiles;
+import dev.flotilla.server.node.NativeLibraries;
 import dev.flotilla.server.node.PrivateDirectory;
 import dev.flotilla.text.Booleans;
 import dev.flotilla.text.InvalidValueException;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -23,8 +25,9 @@ final class ServerStartup {
   private ServerStartup() {}
 
   /**
-   * Starts logging, warns about unknown environment variables and a world-readable directory, and
-   * installs signal handlers. FLOTILLA_LOG_LEVEL overrides the default log level INFO.
+   * Starts logging, loads native libraries, warns about unknown environment variables and a
+   * world-readable directory, and installs signal handlers. FLOTILLA_LOG_LEVEL overrides the
+   * default log level INFO.
    *
    * @param directory the directory that the process writes to
    * @param overrides the flags and environment variables that override the cluster's configuration
@@ -53,6 +56,8 @@ final class ServerStartup {
         logName,
         level == null || level.isBlank() ? "INFO" : level,
         mayLogToStdout && wantsLogOutput(System.getenv("FLOTILLA_LOG_OUTPUT"), terminal));
+    NativeLibraries.load(
+        List.of(cluster.logDirectory(), directory), cluster.security().tls() != null);
     for (String variable : overrides.unusedVariables()) {
       terminal.printErr("warning: " + variable + " names no key of the cluster file");
     }

@@ -30,6 +30,9 @@ public final class Tasks {
   /** An instance that rethrows unchecked exceptions, so that tests and simulations notice bugs. */
   public static final Tasks STRICT = new Tasks(() -> 0, /* strict= */ true);
 
+  /** The name under which a server reports the native libraries that it could not load. */
+  public static final String NATIVE_LIBRARIES = "native-libraries";
+
   private static final Logger LOG = LoggerFactory.getLogger(Tasks.class);
 
   private static final String FAILURE_LOG_FORMAT = "event=task-failed task={} why=\"{}\"";
@@ -63,6 +66,7 @@ public final class Tasks {
   private final SortedMap<String, Long> failures = new TreeMap<>();
   private final Map<String, Long> loggedNanos = new TreeMap<>();
   private final Map<PeriodicTask, FailureStreak> streaks = new LinkedHashMap<>();
+  private final Map<String, FailingTask> lasting = new TreeMap<>();
 
   public Tasks(LongSupplier nanoTime) {
     this(nanoTime, /* strict= */ false);
@@ -83,6 +87,12 @@ public final class Tasks {
     return new PeriodicTask(name, this);
   }
 
+  /** Reports a step of the process's start that has failed, and that is not repeated. */
+  public synchronized void reportUntilRestart(String name, String problem) {
+    failures.merge(name, 1L, Long::sum);
+    lasting.put(name, message(name, problem));
+  }
+
   /** Returns the number of failed runs so far, by task name. */
   public synchronized SortedMap<String, Long> failures() {
     return new TreeMap<>(failures);
@@ -91,7 +101,7 @@ public final class Tasks {
   /** Returns the persistently failing tasks, one for each name. */
   public synchronized List<FailingTask> failing() {
     forgetOld();
-    SortedMap<String, FailingTask> byName = new TreeMap<>();
+    SortedMap<String, FailingTask> byName = new TreeMap<>(lasting);
     streaks.forEach((task, streak) -> {
       if (streak.isPersistent()) {
         byName.put(task.name(), message(task.name(), streak.problem));

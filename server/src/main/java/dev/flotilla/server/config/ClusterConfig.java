@@ -1,5 +1,6 @@
 package dev.flotilla.server.config;
 
+import com.fasterxml.jackson.annotation.JsonCreator;
 import com.fasterxml.jackson.annotation.JsonInclude;
 import com.fasterxml.jackson.annotation.JsonProperty;
 import com.fasterxml.jackson.annotation.JsonValue;
@@ -75,17 +76,19 @@ public record ClusterConfig(
    * @param certificate this process's certificate; default {@code NAME.crt}
    * @param key the certificate's private key; default {@code NAME.key}
    * @param crl the certificate revocation list; default {@code ca.crl}
+   * @param minVersion the oldest version that the public ports accept; default 1.3
    */
   public record Tls(
       @Setting(Tls.DIRECTORY) Path directory,
       @Nullable Path ca,
       @Nullable Path certificate,
       @Nullable Path key,
-      @Nullable Path crl) {
+      @Nullable Path crl,
+      @Nullable TlsVersion minVersion) {
     public static final String DIRECTORY = "tls";
 
     public static Tls inDirectory(Path directory) {
-      return new Tls(directory, null, null, null, null);
+      return new Tls(directory, null, null, null, null, null);
     }
 
     public Path authorities() {
@@ -103,6 +106,19 @@ public record ClusterConfig(
 
     private Path orDefault(@Nullable Path file, String name) {
       return file == null ? directory.resolve(name) : file;
+    }
+  }
+
+  public enum TlsVersion {
+    @JsonProperty("1.2")
+    TLS_1_2,
+    @JsonProperty("1.3")
+    TLS_1_3;
+
+    /** Jackson's own parser would take a whole number for a constant's index. */
+    @JsonCreator
+    static TlsVersion parse(String text) {
+      return valueOf("TLS_" + text.strip().replace('.', '_'));
     }
   }
 

@@ -23,6 +23,8 @@ public final class ProcessCredentials {
     // could reconnect. The JDK reads these properties once, before the first connection.
     System.setProperty("jdk.tls.server.newSessionTicketCount", "0");
     System.setProperty("jdk.tls.server.enableSessionTicketExtension", "false");
+    // TLS 1.2 could change a connection's certificate after it has been checked.
+    System.setProperty("jdk.tls.rejectClientInitiatedRenegotiation", "true");
   }
 
   private ProcessCredentials() {}
@@ -39,7 +41,11 @@ public final class ProcessCredentials {
       return null;
     }
     try {
-      return Credentials.load(tls.files(name.replace('/', '-')));
+      Credentials credentials = Credentials.load(tls.files(name.replace('/', '-')));
+      if (tls.minVersion() == ClusterConfig.TlsVersion.TLS_1_2) {
+        credentials.allowTls12();
+      }
+      return credentials;
     } catch (IOException e) {
       throw new ServerException(
           Reason.CONFIGURATION,

@@ -76,7 +76,11 @@ public final class BalancerInstance implements AutoCloseable {
     // The memory and cores that are available to this process.
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
-      LOG.info("event=process-sized {}", size.describe());
+      int loops = eventLoops(config);
+      LOG.info(
+          "event=process-sized {} balancer-event-loops={}",
+          size.describe(),
+          network != null && loops == 1 ? "shared" : loops);
     }
     Path file = config.balancer().access();
     AccessFile access = file == null ? null : AccessFile.open(file);
@@ -99,7 +103,6 @@ public final class BalancerInstance implements AutoCloseable {
       throws IOException {
     Credentials credentials = ProcessCredentials.loadBalancer(config);
     Tuning.Limits limits = config.tuning().limits();
-    Integer eventLoops = config.balancer().eventLoops();
     AdmissionLimits admission =
         AdmissionLimits.of(
             (int) limits.keyBytes(),
@@ -127,7 +130,12 @@ public final class BalancerInstance implements AutoCloseable {
           new SecurityMeters(config, credentials).bindTo(registry);
         },
         network,
-        eventLoops == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : eventLoops);
+        eventLoops(config));
+  }
+
+  private static int eventLoops(ClusterConfig config) {
+    Integer configured = config.balancer().eventLoops();
+    return configured == null ? CacheLoops.defaultCount(ProcessSize.current().cores()) : configured;
   }
 
   /**

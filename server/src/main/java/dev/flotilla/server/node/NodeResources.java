@@ -63,7 +63,7 @@ public record NodeResources(
   private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
 
   /**
-   * Creates the resources and loads the native libraries. The libraries are extracted into the
+   * Creates the resources and loads RocksDB's native library. The library is extracted into the
    * first node's data directory if the installation's directory is unusable.
    *
    * @param nodes the nodes that run in this process
@@ -87,14 +87,11 @@ public record NodeResources(
       libraryDirectories.add(Path.of(installed));
     }
     libraryDirectories.add(nodes.getFirst().directory().resolve("native"));
-    // Netty extracts its native transport into the same directory as RocksDB, and falls back to NIO
-    // if that fails.
-    System.setProperty(
-        "io.netty.native.workdir", RocksDbLibrary.load(libraryDirectories).toString());
+    RocksDbLibrary.load(libraryDirectories);
     // Derives cache sizes and thread counts from the process's memory and cores.
     ProcessSize size = ProcessSize.current();
     if (size.memoryBytes() > 0) {
-      LOG.info("event=process-sized {} {}", size.describe(), size.describeNode());
+      LOG.info("event=process-sized {} {}", size.describe(), size.describeNodes(nodes.size()));
     }
     // The layout is the assignment of groups to nodes, as last cached in the nodes' data
     // directories.

@@ -1,7 +1,9 @@
 package dev.flotilla.server.node;
 
+import com.sun.management.HotSpotDiagnosticMXBean;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.raft.env.NodeMemory;
+import java.lang.management.ManagementFactory;
 import java.util.Properties;
 
 /**
@@ -12,7 +14,7 @@ import java.util.Properties;
  *     defaults apply
  * @param source a description of where that setting came from
  * @param heapBytes the actual heap limit, which {@code FLOTILLA_JAVA_OPTS} may have changed
- * @param directBytes the direct memory limit, for network buffers
+ * @param directBytes the actual direct memory limit, for network buffers
  * @param cacheBytes the total heap for the write-back caches, in which replicas buffer writes
  *     before RocksDB. The replicas' in-memory histories of recent changes, which serve watches, get
  *     the same amount
@@ -60,13 +62,23 @@ public record ProcessSize(
     Properties properties = System.getProperties();
     long heap = Runtime.getRuntime().maxMemory();
     String caches = properties.getProperty("flotilla.memory.caches");
+    long memory = Long.parseLong(properties.getProperty("flotilla.memory", "0")) * MIB;
     return new ProcessSize(
-        Long.parseLong(properties.getProperty("flotilla.memory", "0")) * MIB,
+        memory,
         properties.getProperty("flotilla.memory.source", ""),
         heap,
-        Long.parseLong(properties.getProperty("flotilla.memory.direct", "0")) * MIB,
+        memory == 0 ? 0 : directLimit(heap),
         Math.min(cacheBytes(heap), caches == null ? heap : Long.parseLong(caches) * MIB),
         Runtime.getRuntime().availableProcessors());
+  }
+
+  private static long directLimit(long heapBytes) {
+    long bytes =
+        Long.parseLong(
+            ManagementFactory.getPlatformMXBean(HotSpotDiagnosticMXBean.class)
+                .getVMOption("MaxDirectMemorySize")
+                .getValue());
+    return bytes == 0 ? heapBytes : bytes;
   }
 
   /** Returns the heap budget of the write-back caches. The change histories use the same amount. */
@@ -169,15 +181,18 @@ public record ProcessSize(
             formatMebibytes(directBytes));
   }
 
-  /** Describes a node's RocksDB memory and thread counts, for logging. */
-  String describeNode() {
+  /**
+   * Describes RocksDB's memory and the thread counts, for logging. Each node has its own apply
+   * threads, and shares the others.
+   */
+  String describeNodes(int nodes) {
     RocksDbResources.Options engines = rocksDbOptions();
     return "rocksdb=%s memtables=%s event-loops=%d apply-threads=%d flush-threads=%d compaction-threads=%d"
         .formatted(
             formatMebibytes(engines.cacheBytes()),
             formatMebibytes(engines.memtableBytes()),
-            eventLoops(1),
-            applyThreads(),
+            eventLoops(nodes),
+            nodes * applyThreads(),
             engines.flushThreads(),
             engines.compactionThreads());
   }

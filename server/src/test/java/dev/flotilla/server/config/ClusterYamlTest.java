@@ -266,10 +266,22 @@ class ClusterYamlTest {
   }
 
   @Test
+  void tlsVersionIsReadAndRewritten() {
+    ClusterConfig config = read(SMALL + "tls: {min-version: 1.2}\n");
+    assertThat(config.security().tls().minVersion()).isEqualTo(ClusterConfig.TlsVersion.TLS_1_2);
+    assertThat(read(ClusterYaml.write(config))).isEqualTo(config);
+    for (String wrong : List.of("1.1", "0", "TLSv1.2")) {
+      assertThatThrownBy(() -> read(SMALL + "tls: {min-version: " + wrong + "}\n"))
+          .hasMessageContaining("tls.min-version: expected 1.2 or 1.3");
+    }
+  }
+
+  @Test
   void anOverrideTurnsAnOptionalSectionOnUnlessItIsEmpty() {
     assertThat(read(SMALL, List.of("tls.ca=/s/ca.crt"), Map.of()).security().tls())
         .isEqualTo(
-            new ClusterConfig.Tls(BASE.resolve("tls"), Path.of("/s/ca.crt"), null, null, null));
+            new ClusterConfig.Tls(
+                BASE.resolve("tls"), Path.of("/s/ca.crt"), null, null, null, null));
     assertThat(read(SMALL, List.of("tls.ca="), Map.of()).security().tls()).isNull();
     assertThatThrownBy(() -> read(SMALL + "balancer: {jwt: {isuer: x}}\n"))
         .hasMessageContaining("balancer.jwt.isuer: there is no such key (did you mean issuer?)");

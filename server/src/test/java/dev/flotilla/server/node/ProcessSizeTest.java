@@ -42,6 +42,11 @@ final class ProcessSizeTest {
   }
 
   @Test
+  void logCountsTheThreadsOfAllNodesInTheProcess() {
+    assertThat(size(1024, 256, 256, 4).describeNodes(3)).contains("event-loops=3 apply-threads=12");
+  }
+
+  @Test
   void aProcessWithoutTheSettingStaysSmallOnAnyMachine() {
     ProcessSize size = size(0, 1024, 0, 64);
     assertThat(size.rocksDbOptions()).isEqualTo(RocksDbResources.Options.DEFAULT);

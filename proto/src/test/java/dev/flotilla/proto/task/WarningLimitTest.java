@@ -1,4 +1,4 @@
-package dev.flotilla.net;
+package dev.flotilla.proto.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

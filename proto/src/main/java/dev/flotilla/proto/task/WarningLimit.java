@@ -1,4 +1,4 @@
-package dev.flotilla.net;
+package dev.flotilla.proto.task;
 
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
