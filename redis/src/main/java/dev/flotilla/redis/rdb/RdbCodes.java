@@ -54,10 +54,15 @@ final class RdbCodes {
   static final int STREAM_LISTPACKS_5 = 27;
 
   static final int ARRAY = 28;
+
+  // A template hash stores its field names apart from its values. DUMP includes the names, whereas
+  // the REF types of a file refer to a HASH_TEMPLATE.
+  static final int HASH_TMPL_LP = 29;
   static final int HASH_TMPL_LP_REF = 30;
+  static final int HASH_TMPL_ARRAY = 31;
   static final int HASH_TMPL_ARRAY_REF = 32;
 
-  /** Defines a list of field names, to which hashes of the two preceding types refer. */
+  /** Defines a list of field names that several hashes share. */
   static final int HASH_TEMPLATE = 242;
 
   // Redis Enterprise writes these two opcodes before a key. Each is followed by one number, which

@@ -25,6 +25,10 @@ final class RdbValueReader {
   private static final int CONTAINER_PLAIN = 1;
   private static final int CONTAINER_PACKED = 2;
 
+  // The forms of a template hash's own field names: a listpack, or a count and that many strings.
+  private static final int NAMES_PACKED = 0;
+  private static final int NAMES_PLAIN = 1;
+
   private final RdbInput in;
   private final boolean isValkey;
   private final RdbLimits limits;
@@ -73,7 +77,9 @@ final class RdbValueReader {
           RdbCodes.HASH_2,
           RdbCodes.HASH_METADATA,
           RdbCodes.HASH_LISTPACK_EX,
+          RdbCodes.HASH_TMPL_ARRAY,
           RdbCodes.HASH_TMPL_ARRAY_REF,
+          RdbCodes.HASH_TMPL_LP,
           RdbCodes.HASH_TMPL_LP_REF ->
           KeyType.HASH;
       case RdbCodes.STREAM_LISTPACKS,
@@ -214,12 +220,14 @@ final class RdbValueReader {
             PackedElements.listpack(in),
             elements -> add(field(elements, out), elements.nextNumber(), out));
       }
-      case RdbCodes.HASH_TMPL_ARRAY_REF ->
-          template(in.number(), out)
+      case RdbCodes.HASH_TMPL_ARRAY, RdbCodes.HASH_TMPL_ARRAY_REF ->
+          (code == RdbCodes.HASH_TMPL_ARRAY ? readOwnTemplate(out) : template(in.number(), out))
               .forEach(name -> out.add(new Element.Field(name, out.readString(in))));
-      case RdbCodes.HASH_TMPL_LP_REF -> {
+      case RdbCodes.HASH_TMPL_LP, RdbCodes.HASH_TMPL_LP_REF -> {
+        List<ByteString> own = code == RdbCodes.HASH_TMPL_LP ? readOwnTemplate(out) : null;
         PackedElements elements = PackedElements.listpack(in);
-        template(elements.nextNumber(), out)
+        long id = elements.nextNumber();
+        (own == null ? template(id, out) : own)
             .forEach(name -> out.add(new Element.Field(name, out.readPacked(elements))));
         if (elements.hasNext()) {
           throw in.formatError("a hash has more values than its template has fields");
@@ -255,6 +263,24 @@ final class RdbValueReader {
       names.add(in.string(limits.maxElementBytes()));
       reserveTemplateBytes(names.getLast().size());
     });
+  }
+
+  private List<ByteString> readOwnTemplate(ElementSink out) {
+    long sharedBytes = templateBytes;
+    List<ByteString> names = new ArrayList<>();
+    Consumer<ByteString> add =
+        name -> {
+          reserveTemplateBytes(name.size());
+          names.add(name);
+        };
+    switch (in.u8()) {
+      case NAMES_PACKED ->
+          forEachPacked(PackedElements.listpack(in), packed -> add.accept(out.readPacked(packed)));
+      case NAMES_PLAIN -> readCountAndRepeat(() -> add.accept(out.readString(in)));
+      default -> throw in.formatError("the names of a hash have an unknown form");
+    }
+    templateBytes = sharedBytes;
+    return names;
   }
 
   private void reserveTemplateBytes(int bytes) {

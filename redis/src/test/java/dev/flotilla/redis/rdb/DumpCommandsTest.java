@@ -55,6 +55,19 @@ class DumpCommandsTest {
     assertThat(redis.run("TTL copy")).isEqualTo(Reply.integer(-1));
   }
 
+  @ParameterizedTest
+  @CsvSource({
+    "1d 01 01 0161 0b 0b000000 0200 0501 0101 ff",
+    "1f 00 0a 0a000000 0100 816102 ff 0131"
+  })
+  void aHashWithItsOwnTemplateIsRestored(String hex) {
+    ByteString body = ByteString.fromHex(hex.replace(" ", ""));
+    ByteString payload = RdbPayload.write(15, out -> body.forEach(each -> out.u8(each & 0xff)));
+
+    assertThat(redis.run(restore("k", 0, payload))).isEqualTo(Reply.OK);
+    assertThat(redis.run("HGET k a")).isEqualTo(Reply.bulk("1"));
+  }
+
   @Test
   void aStreamKeepsItsCountersAndGroups() {
     RecordedFiles.commands().forEach(redis::run);

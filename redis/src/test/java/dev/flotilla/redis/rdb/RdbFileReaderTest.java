@@ -145,6 +145,9 @@ class RdbFileReaderTest {
     "zipmap,           09016b 09 0101610102 31 7878 ff",
     "template,         f2 05 01 0161 20016b 05 0131",
     "packed template,  f2 05 01 0161 1e016b 0b 0b000000 0200 0501 0101 ff",
+    "inline names,     1f016b 01 01 0161 0131",
+    "packed names,     1f016b 00 0a 0a000000 0100 816102 ff 0131",
+    "packed values,    1d016b 01 01 0161 0b 0b000000 0200 0501 0101 ff",
     "metadata,         f3 01 6b6d6574 0205 00 04016b 01 0161 0131",
     "hints,            f4 010100 fb 0100 f8 05 fd 00000070 04016b 01 0161 c001"
   })
@@ -182,6 +185,7 @@ class RdbFileReaderTest {
           REDIS0010 | 05016b010161000000000000f87f | a score is no number, at byte 23
           REDIS0010 | 0b016b0c020000000200000005000500 | the numbers of a set do not ascend, at byte 25
           REDIS0010 | 10016b090900000001000101ff   | a packed element is missing, at byte 22
+          REDIS0015 | 1f016b02                     | the names of a hash have an unknown form, at byte 13
           REDIS0015 | 20016b05                     | a hash names a template that is missing, at byte 13
           """)
   void aHostileFileNamesItsPlace(String version, @Nullable String hex, String message) {
