@@ -2,11 +2,13 @@ package dev.flotilla.backup.archive;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.format.ArchiveException;
+import dev.flotilla.kv.move.MoveExecutor;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.CutPosition;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.raft.fsm.CommittedEntry;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -27,6 +29,9 @@ import java.util.TreeMap;
  *       back to the first such delete within the clock tolerance.
  *   <li>A step of two-phase commit may have an earlier timestamp than a step that caused it. So a
  *       log is rolled back until it has no step whose cause is missing.
+ *   <li>A moved slot contains the source group's writes up to the freeze. Without that part of the
+ *       source's log, a transaction would show only in the moved slot. So the freeze counts as the
+ *       prepare phase of a move, and the arrival of the last page as its commit.
  * </ul>
  */
 final class RecoveryLine {
@@ -54,6 +59,7 @@ final class RecoveryLine {
   private final ByteString prefix;
   private final Map<Integer, List<Position>> logs = new TreeMap<>();
   private final Map<Attempt, List<Step>> attempts = new LinkedHashMap<>();
+  private final Map<Long, List<Step>> moves = new LinkedHashMap<>();
   private long lineMillis;
   private int items;
 
@@ -82,8 +88,10 @@ final class RecoveryLine {
       logs.computeIfAbsent(next.group(), _ -> new ArrayList<>()).add(position);
       for (byte[] bytes : entry.commands()) {
         Command command = Messages.parse(Command.parser(), bytes);
-        if (command != null) {
+        if (command != null && command.getOpCase() != Command.OpCase.OP_NOT_SET) {
           inspect(command, position);
+        } else if (MoveExecutor.parse(bytes) instanceof MoveCommand move) {
+          inspect(move, position);
         }
       }
     }
@@ -120,6 +128,15 @@ final class RecoveryLine {
     }
   }
 
+  private void inspect(MoveCommand move, Position position) {
+    if (move.hasFreeze() || move.getImportPage().getPage().hasSeal()) {
+      items++;
+      moves
+          .computeIfAbsent(move.getMoveId(), _ -> new ArrayList<>())
+          .add(new Step(position, move.hasFreeze() ? Phase.PREPARE : Phase.COMMIT));
+    }
+  }
+
   private void addStep(Attempt attempt, Position position, Phase phase) {
     items++;
     attempts.computeIfAbsent(attempt, _ -> new ArrayList<>()).add(new Step(position, phase));
@@ -143,6 +160,9 @@ final class RecoveryLine {
       for (List<Step> steps : attempts.values()) {
         changed |= rollBack(steps);
       }
+      for (List<Step> steps : moves.values()) {
+        changed |= rollBack(steps);
+      }
     }
     ArchivedCut.Builder line =
         ArchivedCut.newBuilder().setMillis(Math.max(cut.getMillis(), lineMillis));
@@ -161,8 +181,8 @@ final class RecoveryLine {
   }
 
   /**
-   * Drops the steps of a transaction attempt that follow a missing phase, and returns whether there
-   * were any.
+   * Drops the steps of a transaction attempt or a move that follow a missing phase, and returns
+   * whether there were any.
    */
   private boolean rollBack(List<Step> steps) {
     Phase missing =

@@ -3,6 +3,7 @@ package dev.flotilla.backup.archive;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import dev.flotilla.backup.fixture.ArchiveRig;
 import dev.flotilla.proto.client.v1.GroupKind;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -11,8 +12,13 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Forget;
+import dev.flotilla.proto.kv.v1.Freeze;
+import dev.flotilla.proto.kv.v1.ImportPage;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.Page;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.Seal;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Tick;
 import java.io.IOException;
@@ -40,7 +46,7 @@ final class RollForwardTest {
     start = rig.cluster.wallMillis();
   }
 
-  private void write(int group, long millis, Command.Builder command) {
+  private void write(int group, long millis, MessageLite.Builder command) {
     rig.cluster.lead = Duration.ofMillis(millis);
     rig.cluster.write(group, command.build().toByteString());
     rig.cluster.lead = Duration.ZERO;
@@ -101,6 +107,21 @@ final class RollForwardTest {
     archive();
     assertThat(gainedBy(250)).containsExactly(0L, 0L);
     assertThat(gainedBy(350)).containsExactly(1L, 1L);
+    assertThat(gainedBy(450)).containsExactly(2L, 2L);
+  }
+
+  /** The moved copy has the transaction's write to one slot, and the source has the others. */
+  @Test
+  void aMovedSlotDoesNotArriveBeforeTheWritesThatItContains() throws IOException {
+    MoveCommand move = MoveCommand.newBuilder().setMoveId(7).build();
+    Page lastPage = Page.newBuilder().setSeal(Seal.getDefaultInstance()).build();
+    write(1, 300, Command.newBuilder().setCommit(Commit.newBuilder().setAttempt(ATTEMPT)));
+    write(1, 400, move.toBuilder().setFreeze(Freeze.getDefaultInstance()));
+    write(2, 100, move.toBuilder().setImportPage(ImportPage.getDefaultInstance()));
+    write(2, 200, move.toBuilder().setImportPage(ImportPage.newBuilder().setPage(lastPage)));
+    archive();
+
+    assertThat(gainedBy(250)).containsExactly(0L, 1L);
     assertThat(gainedBy(450)).containsExactly(2L, 2L);
   }
 
