@@ -19,8 +19,23 @@ public final class ForeignFormats {
    */
   public static final String SNAPSHOT = "a snapshot of a keyspace, which flotilla restore reads";
 
-  private static final String REDIS_IMPORT_HINT =
-      "Start a Redis on it, and copy that with flotilla import --redis";
+  /**
+   * How to get the keys of an append-only file. Sending its commands to a server would omit the
+   * base file, and would delete each key at its first expiry time, even if that was later extended.
+   */
+  public static final String AOF_ADVICE =
+      "Start a Redis with appendonly yes on a copy of its whole directory, run BGSAVE, and use the"
+          + " RDB file that it saves";
+
+  private static final Format AOF_MANIFEST =
+      format(
+          "file \\S+\\.(rdb|aof) seq \\d+ type [bhi]",
+          "the manifest of Redis's append-only files. " + AOF_ADVICE);
+
+  private static final Format AOF_COMMANDS =
+      format(
+          "(#TS:\\d+\r\n)?\\*\\d+\r\n\\$\\d+\r\n",
+          "in Redis's protocol, as an append-only file is. " + AOF_ADVICE);
 
   /**
    * The known formats. No signature is just a plain word, because a text file may hold a password
@@ -44,13 +59,8 @@ public final class ForeignFormats {
               "\\xef\\xbb\\xbfREDIS00\\d\\d|\\xff\\xfeR\\x00E\\x00D\\x00I\\x00S\\x000\\x000\\x00",
               "a dump of Redis (RDB) that was saved as text, as by > in PowerShell, which has"
                   + " damaged it"),
-          format(
-              "file \\S+\\.(rdb|aof) seq \\d+ type [bhi]",
-              "the manifest of Redis's append-only files. " + REDIS_IMPORT_HINT),
-          format(
-              "(#TS:\\d+\r\n)?\\*\\d+\r\n\\$\\d+\r\n",
-              "in Redis's protocol, as an append-only file is. Send it to the Redis port with"
-                  + " redis-cli --pipe"),
+          AOF_MANIFEST,
+          AOF_COMMANDS,
           format(
               ".{16}\\xed\\xda\\x0c\\xed",
               "a snapshot or database of etcd. Start an etcd on it, and copy that with flotilla"
@@ -83,5 +93,13 @@ public final class ForeignFormats {
         .filter(format -> format.signature().matcher(bytes).lookingAt())
         .map(Format::description)
         .findFirst();
+  }
+
+  /** Returns whether the bytes begin an append-only file of Redis, or the manifest of several. */
+  public static boolean isAppendOnlyFile(byte[] head) {
+    String bytes = new String(head, StandardCharsets.ISO_8859_1);
+    return AOF_MANIFEST.signature().matcher(bytes).lookingAt()
+        || AOF_COMMANDS.signature().matcher(bytes).lookingAt()
+        || (bytes.startsWith("REDIS") && bytes.contains("aof-preamble\u00c0\u0001"));
   }
 }

@@ -73,7 +73,7 @@ final class TextLinesTest {
     "0, 524544495330303131fa09, RDB",
     "0, fffe52004500440049005300300030003100, saved as text",
     "0, 56414c4b4559303830fa0a, RDB",
-    "0, 2a320d0a24360d0a53454c4543540d0a, redis-cli --pipe",
+    "0, 2a320d0a24360d0a53454c4543540d0a, BGSAVE",
     "0, 1f8b0800, gzip",
     "0, 425a6839314159265359ff, bzip2",
     "0, 28b52ffd, zstd",

@@ -61,7 +61,7 @@ public final class RestoreOptions {
   @Option(
       names = "--partial",
       description =
-          "With RDB files: bootstraps the cluster even if keys are skipped or duplicated.")
+          "With RDB files: bootstraps the cluster even if keys are skipped or duplicated, or append-only files are left out.")
   private boolean partial;
 
   @Mixin private TargetOptions target = new TargetOptions();
@@ -88,7 +88,7 @@ public final class RestoreOptions {
   public RestoreSource open(List<String> locations, ScratchFiles scratch, Terminal terminal)
       throws IOException {
     RestoreGoal goal = goal();
-    Optional<RdbFiles> files = RdbFiles.of(locations);
+    Optional<RdbFiles> files = RdbFiles.of(locations, partial, terminal::printErr);
     if (files.isEmpty()) {
       return openBackup(locations.getFirst(), goal);
     }

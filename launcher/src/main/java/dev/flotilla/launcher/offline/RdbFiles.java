@@ -1,8 +1,11 @@
 package dev.flotilla.launcher.offline;
 
 import dev.flotilla.backup.format.ObjectNames;
+import dev.flotilla.backup.restore.RestoreRefusedException;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.text.ForeignFormats;
 import dev.flotilla.transfer.file.InputFile;
+import dev.flotilla.transfer.rdb.AppendOnlyFiles;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Files;
@@ -10,6 +13,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
@@ -25,11 +29,18 @@ public record RdbFiles(List<Path> paths) {
    * Resolves the arguments to RDB files, or returns empty if the only argument is something else,
    * such as a backup location. A directory without backups expands to its {@code *.rdb} and {@code
    * *.rdb.gz} files in name order.
+   *
+   * @param partial whether to accept a directory that also has append-only files
+   * @throws RestoreRefusedException if a directory has append-only files that are not accepted
    */
-  public static Optional<RdbFiles> of(List<String> locations) throws IOException {
+  public static Optional<RdbFiles> of(
+      List<String> locations, boolean partial, Consumer<String> warnings) throws IOException {
     List<Path> paths = new ArrayList<>();
     for (String location : locations) {
-      List<Path> found = location.isBlank() ? List.of() : find(Path.of(location).toAbsolutePath());
+      List<Path> found =
+          location.isBlank()
+              ? List.of()
+              : find(Path.of(location).toAbsolutePath(), partial, warnings);
       if (found.isEmpty() && locations.size() > 1) {
         throw CommandFailure.usage(
             location + " is not an RDB file.", "Name one backup, or any number of RDB files.");
@@ -39,9 +50,14 @@ public record RdbFiles(List<Path> paths) {
     return paths.isEmpty() ? Optional.empty() : Optional.of(new RdbFiles(paths));
   }
 
-  private static List<Path> find(Path path) throws IOException {
+  private static List<Path> find(Path path, boolean partial, Consumer<String> warnings)
+      throws IOException {
     if (Files.isRegularFile(path)) {
-      return hasRdbContent(path) ? List.of(path) : List.of();
+      if (!hasRdbContent(path)) {
+        return List.of();
+      }
+      AppendOnlyFiles.warnIfNewerThan(path).ifPresent(warnings);
+      return List.of(path);
     }
     if (!Files.isDirectory(path)) {
       // An s3:// URL contains "/s3:/" once it has been made an absolute path.
@@ -54,11 +70,22 @@ public record RdbFiles(List<Path> paths) {
       // A backup location is recognised by its generation directories. Each restore of a cluster
       // starts a new generation of backups.
       List<Path> entries = listing.sorted().toList();
-      return entries.stream()
-              .map(RdbFiles::name)
-              .anyMatch(ObjectNames.GENERATION.asMatchPredicate())
-          ? List.of()
-          : entries.stream().filter(RdbFiles::hasRdbName).toList();
+      if (entries.stream()
+          .map(RdbFiles::name)
+          .anyMatch(ObjectNames.GENERATION.asMatchPredicate())) {
+        return List.of();
+      }
+      List<Path> files = entries.stream().filter(RdbFiles::hasRdbName).toList();
+      Optional<Path> appendOnly = AppendOnlyFiles.find(path);
+      if (appendOnly.isPresent() && (!partial || files.isEmpty())) {
+        throw new RestoreRefusedException(
+            appendOnly.get()
+                + " holds Redis's append-only log, which is not read, and may have writes that no RDB file has",
+            ForeignFormats.AOF_ADVICE
+                + (files.isEmpty() ? "." : ". --partial accepts the state of the RDB files."));
+      }
+      appendOnly.map(AppendOnlyFiles::warning).ifPresent(warnings);
+      return files;
     }
   }
 

@@ -14,11 +14,14 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.FileTime;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class RdbRestoreTest {
   @TempDir Path temp;
@@ -133,6 +136,44 @@ final class RdbRestoreTest {
     Files.write(damaged, bytes);
     assertThat(restore(true)).isEqualTo(ExitCode.FAILED);
     assertThat(run.err()).contains("b.rdb", "checksum is wrong", "No node was changed");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "appendonlydir/appendonly.aof.manifest, appendonlydir",
+    "journal/shop.manifest, journal",
+    "appendonly.aof, appendonly.aof",
+    "journal.log, journal.log"
+  })
+  void aDirectoryWithAnAppendOnlyFileNeedsPartial(String file, String named) throws IOException {
+    Files.createDirectories(temp.resolve(file).getParent());
+    Files.writeString(
+        temp.resolve(file),
+        file.endsWith("manifest")
+            ? "file shop.1.incr.aof seq 1 type i\n"
+            : "*2\r\n$6\r\nSELECT\r\n");
+    assertThat(restore(false)).isEqualTo(ExitCode.BAD_CONFIGURATION);
+    assertThat(run.err()).contains("BGSAVE");
+    rdb("dump.rdb", key(0, "k", 0));
+
+    assertThat(restore(false)).isEqualTo(ExitCode.BAD_CONFIGURATION);
+    assertThat(run.err()).contains(temp.resolve(named) + " ", "BGSAVE", "--partial");
+    assertThat(restore(true)).isEqualTo(ExitCode.DONE);
+    assertThat(run.err()).contains("warning: " + temp.resolve(named));
+  }
+
+  @Test
+  void aNamedFileThatIsOlderThanTheAppendOnlyFileGetsAWarning() throws IOException {
+    Path dump = rdb("dump.rdb", key(0, "k", 0));
+    Path log = Files.writeString(temp.resolve("appendonly.aof"), "*2\r\n$6\r\nSELECT\r\n");
+
+    Files.setLastModifiedTime(log, FileTime.fromMillis(0));
+    assertThat(run.run("restore", "" + dump, "--describe")).isEqualTo(ExitCode.DONE);
+    assertThat(run.err()).isEmpty();
+    Files.setLastModifiedTime(log, FileTime.fromMillis(2_000));
+    Files.setLastModifiedTime(dump, FileTime.fromMillis(1_000));
+    assertThat(run.run("restore", "" + dump, "--describe")).isEqualTo(ExitCode.DONE);
+    assertThat(run.err()).contains("warning: " + log, "BGSAVE");
   }
 
   @Test

@@ -10,6 +10,7 @@ import dev.flotilla.redis.rdb.RdbValue;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.text.ForeignFormats;
 import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyProgress;
 import dev.flotilla.transfer.CopyReport;
@@ -109,7 +110,7 @@ public final class RdbSource implements KeySource {
       if (!allowPartial && reader.traits().contains(RdbFileReader.Trait.AOF_BASE)) {
         throw TransferException.failed(
             "The file is the base of an append-only folder, so it lacks all later writes.",
-            "Run BGSAVE, and import the file that it saves. --partial accepts the old state.");
+            ForeignFormats.AOF_ADVICE + ". --partial accepts the old state.");
       }
       switch (content) {
         case null -> {
@@ -219,8 +220,10 @@ public final class RdbSource implements KeySource {
 
   private DamagedInputException damaged(RdbException e) {
     String key = pendingKey == null ? "" : ", in the key " + describe(pendingKey);
+    boolean isAof = file != null && file.traits().contains(RdbFileReader.Trait.AOF_PREAMBLE);
     return new DamagedInputException(
-        "The RDB file cannot be imported: %s%s.".formatted(e.getMessage(), key),
+        "The RDB file cannot be imported: %s%s."
+            .formatted(e.getMessage(), isAof ? key + ". " + ForeignFormats.AOF_ADVICE : key),
         () -> "%,d keys were written. No checksum has confirmed them.".formatted(report.written()),
         e);
   }
