@@ -22,6 +22,7 @@ has_tool() {
   redis) on_path redis-server redis-cli ;;
   redis-8) [[ -x "$REDIS_8_SERVER" ]] ;;
   valkey) [[ -x "$VALKEY_SERVER" ]] ;;
+  kvrocks) [[ -x "$KVROCKS" ]] ;;
   redis-libraries)
     on_path node && cmp -s "$NODE_PACKAGES" "$REDIS_LIBRARIES/installed.json" && /usr/bin/python3 -c 'import redis' 2>/dev/null
     ;;
@@ -59,6 +60,7 @@ install_tool() {
   redis) install_redis ;;
   redis-8) install_from_conda redis-8 'redis-server=8.8' ;;
   valkey) install_from_conda valkey 'valkey-server=9.1' ;;
+  kvrocks) install_from_conda kvrocks 'kvrocks=2.14' ;;
   redis-libraries) install_redis_libraries ;;
   laravel) install_packages php-cli php-redis php-illuminate-queue php-illuminate-redis ;;
   cc) install_packages gcc libc6-dev libcurl4-openssl-dev ;;
@@ -101,6 +103,7 @@ export OPENAPI_PYTHON=${OPENAPI_PYTHON:-$CACHE/openapi-python/bin/python}
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
 export REDIS_8_SERVER=${REDIS_8_SERVER:-$CACHE/redis-8/bin/redis-server}
 export VALKEY_SERVER=${VALKEY_SERVER:-$CACHE/valkey/bin/valkey-server}
+export KVROCKS=${KVROCKS:-$CACHE/kvrocks/bin/kvrocks}
 export SEAWEEDFS=${SEAWEEDFS:-$CACHE/seaweedfs/bin/weed}
 export REDIS_LIBRARIES=${REDIS_LIBRARIES:-$CACHE/redis-libraries}
 export JAVA_21_HOME=${JAVA_21_HOME:-$CACHE/openjdk-21/lib/jvm}

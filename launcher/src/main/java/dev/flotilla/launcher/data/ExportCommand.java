@@ -3,6 +3,7 @@ package dev.flotilla.launcher.data;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.CopyWarnings;
 import dev.flotilla.launcher.connect.DatabaseHint;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;

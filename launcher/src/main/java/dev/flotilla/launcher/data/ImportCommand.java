@@ -3,6 +3,7 @@ package dev.flotilla.launcher.data;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.CopyWarnings;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -25,6 +26,7 @@ import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonSource;
 import dev.flotilla.transfer.live.DirectReads;
 import dev.flotilla.transfer.live.DirectWrites;
+import dev.flotilla.transfer.rdb.AppendOnlyFiles;
 import dev.flotilla.transfer.rdb.RdbSource;
 import io.netty.handler.ssl.SslContext;
 import java.io.IOException;
@@ -142,6 +144,9 @@ public final class ImportCommand implements Callable<Integer> {
       // anything is written.
       KeySource source;
       if (isRdb) {
+        if (file != null) {
+          AppendOnlyFiles.warnIfNewerThan(file).ifPresent(report::printNotice);
+        }
         RdbSource.check(input, options.progress(terminal, "checked"));
         source = new RdbSource(input, partial, System::currentTimeMillis, report);
       } else {

@@ -146,7 +146,7 @@ public final class RedisImport {
       return "Some keys are copied. Raise the quota or free disk space, and copy again with --overwrite.";
     }
     if (failure.matches(".*answered (MOVED|ASK) .*")) {
-      return "Slots have moved. When the resharding has ended, copy again with --prune.";
+      return "Slots have moved. When the resharding has ended, copy again with --overwrite.";
     }
     if (failure.contains("refused CLUSTER")) {
       return "A copy of a Redis Cluster also needs +cluster|nodes.";
@@ -169,7 +169,7 @@ public final class RedisImport {
       throw CommandFailure.failed(
           seed + " is a Redis port of Flotilla.", "Copy its keys with flotilla export.");
     }
-    if (!shard || !RedisShard.isClusterNode(info)) {
+    if (!shard || !RedisShard.isClusterNode(seed, info)) {
       return RedisShard.discover(
           seed, info, "Repair it, or copy each master that has slots with --redis-shard.");
     }

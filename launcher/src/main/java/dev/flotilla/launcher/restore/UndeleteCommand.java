@@ -14,6 +14,7 @@ import dev.flotilla.launcher.archive.RestoreOptions;
 import dev.flotilla.launcher.archive.TargetOptions;
 import dev.flotilla.launcher.archive.WorkDirectory;
 import dev.flotilla.launcher.connect.ClientOptions;
+import dev.flotilla.launcher.connect.CopyWarnings;
 import dev.flotilla.launcher.connect.ExchangeConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
@@ -222,11 +223,10 @@ public final class UndeleteCommand implements Callable<Integer> {
     terminal.setInterruptNotice("Some keys may be written. Repeat the command with the same time.");
     CopyReport report = newReport();
     RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
-    return copy(
-        sources,
+    KeyTarget target =
         new StoreTarget(
-            cluster, featureLevel, !overwrite, System::currentTimeMillis, random, scratch, report),
-        report);
+            cluster, featureLevel, !overwrite, System::currentTimeMillis, random, scratch, report);
+    return copy(sources, new CopyWarnings(options.client()).withQuotaCheck(target, report), report);
   }
 
   private CopyReport copyToFile(RestoreGoal goal, Path path)

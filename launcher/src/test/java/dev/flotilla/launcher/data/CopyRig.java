@@ -21,17 +21,17 @@ import java.util.stream.Stream;
 import org.awaitility.Awaitility;
 
 /** A cluster in this JVM, and real servers of Redis beside it. */
-final class CopyRig implements AutoCloseable {
+public final class CopyRig implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(1);
 
   final Path clusterFile;
-  final int port;
+  public final int port;
   private final Path temp;
   private final InJvmCluster cluster;
   private final List<RedisProcess> servers = new ArrayList<>();
   private final List<RespSocket> sockets = new ArrayList<>();
 
-  CopyRig(Path temp) throws IOException, InterruptedException {
+  public CopyRig(Path temp) throws IOException, InterruptedException {
     assumeTrue(StartScript.isOnPath("redis-server"), "redis-server is not installed");
     this.temp = temp;
     ClusterBuilder builder = ClusterBuilder.in(temp).nodes(1).group("g1", "n1").redisPort();
@@ -42,14 +42,14 @@ final class CopyRig implements AutoCloseable {
   }
 
   /** Empties the cluster's databases, and connects to its port. */
-  RespSocket emptyCluster() throws IOException {
+  public RespSocket emptyCluster() throws IOException {
     RespSocket here = new RespSocket(new Socket(), port);
     sockets.add(here);
     await(here, "FLUSHALL", "+OK");
     return here;
   }
 
-  RedisProcess redis(String... settings) throws IOException {
+  public RedisProcess redis(String... settings) throws IOException {
     return redisAt(FreePorts.base(), List.of(settings));
   }
 
@@ -71,12 +71,12 @@ final class CopyRig implements AutoCloseable {
         "yes");
   }
 
-  RespSocket connect(RedisProcess server) throws IOException {
+  public RespSocket connect(RedisProcess server) throws IOException {
     sockets.add(server.connect());
     return sockets.getLast();
   }
 
-  CommandRun run(int exitCode, String... words) {
+  public CommandRun run(int exitCode, String... words) {
     CommandRun run = new CommandRun();
     assertThat(run.run(withCluster(words).toArray(String[]::new))).as(run::err).isEqualTo(exitCode);
     return run;
@@ -101,17 +101,17 @@ final class CopyRig implements AutoCloseable {
     Awaitility.await().atMost(PATIENCE).until(() -> server.call(command), reply::equals);
   }
 
-  static void write(RespSocket server, String... commands) throws IOException {
+  public static void write(RespSocket server, String... commands) throws IOException {
     for (String command : commands) {
       assertThat(server.call(command)).as(command).doesNotStartWith("-");
     }
   }
 
-  static void script(RespSocket server, String text) throws IOException {
+  public static void script(RespSocket server, String text) throws IOException {
     assertThat(server.write(RespSocket.command("EVAL", text, "0")).read()).doesNotStartWith("-");
   }
 
-  void stopServers() throws IOException {
+  public void stopServers() throws IOException {
     for (RespSocket socket : sockets) {
       socket.close();
     }

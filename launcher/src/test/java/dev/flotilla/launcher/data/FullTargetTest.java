@@ -76,6 +76,18 @@ final class FullTargetTest {
   }
 
   @Test
+  void anUndeleteThatOverfillsAnEvictingQuotaIsNoSuccess() throws IOException {
+    String backups = temp.resolve("backups").toString();
+    script(here, FILL);
+    rig.run(ExitCode.DONE, "backup", "create", backups);
+    CopyRig.write(here, "FLUSHALL");
+    setQuota("allkeys-lru", "quota", "set", "redis/0/", "--bytes", "1MiB", "--evict", "--yes");
+
+    assertThat(rig.run(ExitCode.FAILED, "undelete", backups, "--database", "0").err())
+        .contains("the quota of redis/0/ is full, and evicts");
+  }
+
+  @Test
   void aFileThatOverfillsAnEvictingQuotaIsNoSuccess() throws IOException {
     RedisProcess redis = rig.redis();
     RespSocket source = rig.connect(redis);

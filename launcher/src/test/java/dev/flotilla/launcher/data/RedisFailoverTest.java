@@ -112,7 +112,6 @@ final class RedisFailoverTest {
 
   private void changePromoted() throws IOException {
     await(promoted, "SET changed new", "+OK");
-    write(promoted, "DEL deleted");
   }
 
   private FlotillaRedisPort port() {
@@ -141,16 +140,17 @@ final class RedisFailoverTest {
                 && run.out()
                     .matches(
                         "(?s).*Changes follow.*Verifying((?!Verifying).)*Changes follow((?!Verifying).)*")));
+    write(promoted, "DEL deleted");
     signals.stop("Ctrl-C");
-    assertFollowed(copy.get());
+    assertFollowed(copy.get(), "$-1");
     assertThat(run.out()).contains("Comparing the latest changes.");
   }
 
-  private void assertFollowed(int exitCode) throws IOException {
+  private void assertFollowed(int exitCode, String deleted) throws IOException {
     assertThat(exitCode).as(() -> run.out() + run.err()).isEqualTo(ExitCode.DONE);
     assertThat(run.err())
         .contains("Following a failover from " + master.url() + " to " + replica.url());
-    assertThat(here.call("MGET changed deleted")).isEqualTo("*2 $3 new $-1");
+    assertThat(here.call("MGET changed deleted")).isEqualTo("*2 $3 new " + deleted);
   }
 
   private StopSignals failOverAndStop() {
@@ -168,14 +168,18 @@ final class RedisFailoverTest {
 
   @Test
   void aComparisonWithAReplacedMasterDoesNotCount() throws Exception {
-    assertFollowed(importFrom(startSentinel(), "--prune", this::failOverAndStop));
+    assertFollowed(importFrom(startSentinel(), "--prune", this::failOverAndStop), "$1 1");
   }
 
-  @Test
-  void withoutPruneAKeyThatThePromotedReplicaLacksStaysAndIsADifference() throws Exception {
-    assertThat(importFrom(startSentinel(), "--overwrite", this::failOverAndStop))
+  @ParameterizedTest
+  @ValueSource(strings = {"--overwrite", "--prune"})
+  void aKeyThatThePromotedReplicaLacksStaysAndIsNamed(String option) throws Exception {
+    String url = startSentinel();
+    write(promoted, "CONFIG SET replica-read-only no", "DEL deleted");
+    assertThat(importFrom(url, option, this::failOverAndStop))
         .as(run::out)
         .isEqualTo(ExitCode.FAILED);
+    assertThat(run.err()).contains("only in this cluster: deleted in database 0");
     assertThat(here.call("MGET changed deleted")).isEqualTo("*2 $3 new $1 1");
   }
 

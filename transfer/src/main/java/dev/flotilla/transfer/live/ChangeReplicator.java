@@ -207,8 +207,9 @@ final class ChangeReplicator implements AutoCloseable {
     changes += batch.keys.size();
     if (batch.lossReason != null) {
       onChangesLost(batch.lossReason);
-      // Copying a dirty key that the source lacks would delete it from the target. A restarted
-      // source may have lost such keys, so forget them to keep their copies.
+      // Copying a dirty key that the source lacks would delete it from the target. After a restart
+      // or
+      // failover, the source may have lost such keys, so forget them to keep their copies.
       if (!copy.hasSameDataset(copy.state())) {
         dirtyKeys.clear();
       }
@@ -435,6 +436,7 @@ final class ChangeReplicator implements AutoCloseable {
     @Override
     public boolean onBatch(int sourceKeys, int targetKeys) throws InterruptedException {
       if (dirtyKeys.size() > Findings.MAX_TRACKED_KEYS) {
+        collectChanges(/* upToNow= */ false); // drops the dirty keys of a replaced master
         repairDirtyKeys(/* ignoresBackoff= */ false);
       }
       return observer.onBatch(sourceKeys, targetKeys)

@@ -30,6 +30,10 @@ record CommandCounters(Map<String, Long> calls) {
     return new CommandCounters(calls);
   }
 
+  long callsSince(CommandCounters earlier, String command) {
+    return calls.getOrDefault(command, 0L) - earlier.calls.getOrDefault(command, 0L);
+  }
+
   /**
    * Returns a matching command that has run since {@code earlier}, or CONFIG RESETSTAT if a reset
    * may have hidden one.

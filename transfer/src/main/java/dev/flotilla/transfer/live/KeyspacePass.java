@@ -186,7 +186,7 @@ final class KeyspacePass {
       return;
     }
 
-    // After a restart of the source, the target may have the only copy of a key.
+    // After a restart or failover of the source, the target may have the only copy of a key.
     if (deletesTargetOnlyKeys
         && copy.hasSameDataset(inspectSource())
         && findings.sourceProblems.isEmpty()) {

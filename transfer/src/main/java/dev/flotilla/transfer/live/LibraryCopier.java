@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 
@@ -41,25 +42,30 @@ final class LibraryCopier {
     if (listed.equals(RedisLink.REPLY_TOO_LARGE)) {
       return List.of("the libraries of functions: they are too large to be listed");
     }
-    long functions = state.number("number_of_functions").orElse(0);
-    if (listed instanceof Reply.Failure && functions > 0) {
-      return List.of("%,d functions: this user may not run FUNCTION LIST".formatted(functions));
+    if (!(listed instanceof Reply.Array)) {
+      return unlisted(listed, state.number("number_of_functions"));
     }
+
     Map<String, ByteString> wanted = sources(listed);
     Map<String, ByteString> present =
         wanted.isEmpty() ? Map.of() : sources(target.tryCall("FUNCTION", "LIST", "WITHCODE"));
     List<String> missing = new ArrayList<>();
     for (Map.Entry<String, ByteString> library : wanted.entrySet()) {
       String name = library.getKey();
+      boolean replaces = replacesExisting || copied.contains(name);
+      // A target that refuses FUNCTION LIST may still have a library of this name.
+      Object[] load =
+          replaces
+              ? new Object[] {"FUNCTION", "LOAD", "REPLACE", library.getValue()}
+              : new Object[] {"FUNCTION", "LOAD", library.getValue()};
       String problem = null;
       if (library.getValue().equals(present.get(name))) {
         copied.add(name);
       } else if (!shouldLoad) {
         problem = "only a copy of all keys takes functions along";
-      } else if (present.containsKey(name) && !replacesExisting && !copied.contains(name)) {
+      } else if (present.containsKey(name) && !replaces) {
         problem = "another one has that name, which --overwrite replaces";
-      } else if (target.tryCall("FUNCTION", "LOAD", "REPLACE", library.getValue())
-          instanceof Reply.Failure refusal) {
+      } else if (target.tryCall(load) instanceof Reply.Failure refusal) {
         problem = RedisReplies.text(refusal);
       } else {
         copied.add(name);
@@ -69,6 +75,20 @@ final class LibraryCopier {
       }
     }
     return missing;
+  }
+
+  /** Describes the functions of a source that has rejected FUNCTION LIST, unless it has none. */
+  private static List<String> unlisted(Reply refusal, OptionalLong count) {
+    if (count.orElse(0) > 0) {
+      return List.of(
+          "%,d functions: this user may not run FUNCTION LIST".formatted(count.getAsLong()));
+    }
+    // Flotilla stores no functions before its upgrade is finalized.
+    return count.isPresent()
+            || RedisReplies.isUnknownCommand(refusal)
+            || RedisReplies.text(refusal).contains("upgrade finalize")
+        ? List.of()
+        : List.of(MissingFeatures.unchecked("functions", "FUNCTION LIST", refusal));
   }
 
   /**

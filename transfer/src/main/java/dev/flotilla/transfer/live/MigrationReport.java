@@ -24,6 +24,7 @@ public final class MigrationReport {
 
   private final Set<DatabaseKey> warnedKeys = new HashSet<>();
   private final List<Map<String, Object>> examples = new ArrayList<>();
+  private final List<Map<String, Object>> keptKeys = new ArrayList<>();
   private final Map<String, Object> jsonResult = new LinkedHashMap<>();
   private boolean isEqual;
 
@@ -61,6 +62,18 @@ public final class MigrationReport {
           new TreeMap<>(
               Map.<String, Object>of(
                   "database", key.database(), "key", formatKey(key), "reason", reason)));
+    }
+  }
+
+  /** Names the keys that only the target has, after the source may have lost them. */
+  void nameKeptKeys(Findings findings, CopyTarget target) {
+    for (DatabaseKey key : findings.targetOnlyKeys) {
+      host.printProblem("only in %s: %s".formatted(target.name(), describe(key)));
+      if (keptKeys.size() < MAX_REPORTED_KEYS) {
+        keptKeys.add(
+            new TreeMap<>(
+                Map.<String, Object>of("database", key.database(), "key", formatKey(key))));
+      }
     }
   }
 
@@ -148,5 +161,6 @@ public final class MigrationReport {
     jsonResult.put("stillWritten", outcome.isStillWritten());
     jsonResult.put("equal", isEqual);
     jsonResult.put("comparedAfterStop", outcome.keysAfterStop());
+    jsonResult.put("keptKeys", keptKeys);
   }
 }

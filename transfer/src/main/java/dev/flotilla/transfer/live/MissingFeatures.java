@@ -13,6 +13,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
@@ -29,16 +30,33 @@ final class MissingFeatures {
 
   /**
    * Returns a description of each of the source's search indexes, with the reason why it is not
-   * copied.
+   * copied, or why the indexes are unknown.
    */
   static List<String> searchIndexes(RedisLink source) {
-    List<String> found = new ArrayList<>();
-    if (source.tryCall("FT._LIST") instanceof Reply.Array indexes) {
-      for (Reply index : indexes.items()) {
-        found.add("the search index " + RedisReplies.text(index) + ": there is no search here");
-      }
+    Reply listed = source.tryCall("FT._LIST");
+    if (listed instanceof Reply.Array indexes && !indexes.items().isEmpty()) {
+      return indexes.items().stream()
+          .map(name -> "the search index " + RedisReplies.text(name) + ": there is no search here")
+          .toList();
     }
-    return found;
+    // The search module's count also covers other databases, and needs no further permission.
+    OptionalLong count =
+        new SourceState(RedisReplies.infoFields(source.tryCall("INFO", "everything")), 0)
+            .number("search_number_of_indexes");
+    if (count.orElse(0) > 0) {
+      return List.of("%,d search indexes: there is no search here".formatted(count.getAsLong()));
+    }
+    return count.isPresent()
+            || listed instanceof Reply.Array
+            || RedisReplies.isUnknownCommand(listed)
+        ? List.of()
+        : List.of(unchecked("search indexes", "FT._LIST", listed));
+  }
+
+  /** Describes a feature about which the source has refused to answer. */
+  static String unchecked(String feature, String command, Reply refusal) {
+    return "any %s, which could not be checked: the source must allow %s, but answered %s"
+        .formatted(feature, command, RedisReplies.text(refusal));
   }
 
   /**
@@ -52,9 +70,7 @@ final class MissingFeatures {
     if (hashes >= 0) {
       return hashes > 0;
     }
-    // A server that supports HTTL complains about the missing arguments.
-    return !(source.tryCall("HTTL") instanceof Reply.Failure refusal)
-        || RedisReplies.text(refusal).contains("wrong number");
+    return !RedisReplies.isUnknownCommand(source.tryCall("HTTL"));
   }
 
   /**

@@ -22,20 +22,21 @@ import org.jspecify.annotations.Nullable;
 public final class RedisChanges implements ChangeFeed {
   private static final Pattern CHANNEL = Pattern.compile("__key(space|event)@(\\d{1,9})__:");
   private static final String NOTIFY_SETTING = "notify-keyspace-events";
+  private static final String CONFIG_SET = "config|set";
 
   /** The events that leave a stream's existing entries unchanged, or only trim the oldest. */
   private static final Pattern KEEPS_ENTRIES =
       Pattern.compile("xadd|xtrim|xgroup-.*|expire|persist");
 
   /**
-   * The commands that change keys without a notification, or may have disabled notifications
-   * temporarily. This includes all module commands, whose names contain a dot, except those of the
-   * search module, which change no key.
+   * The commands that change keys without a notification, or hide such a command. This includes all
+   * module commands, whose names contain a dot, except those of the search module, which change no
+   * key.
    */
   private static final Pattern UNREPORTED_COMMANDS =
       Pattern.compile(
           "(?i)flush(db|all)|swapdb|sflush|trimslots|debug|replicaof|slaveof|failover|pfdebug|vadd"
-              + "|config\\|(set|resetstat)|cluster\\|(reset|flushslot|setslot|failover|replicate)"
+              + "|config\\|resetstat|cluster\\|(reset|flushslot|setslot|failover|replicate)"
               + "|(?!_?ft\\.|search\\.).*\\..*");
 
   private final RedisEndpoint source;
@@ -61,12 +62,12 @@ public final class RedisChanges implements ChangeFeed {
    */
   private volatile @Nullable ByteString expiringHash;
 
-  // If the server counts writes but sends no notification, the operator's assertion that
-  // notifications are enabled is wrong.
-  private boolean hasCountedWrites;
+  // Until a notification arrives, only an unchanged write counter supports the operator's assertion
+  // that notifications are enabled.
+  private boolean mayHaveWrites;
   private volatile boolean hasReceivedWrites;
   private ServerSample sample =
-      new ServerSample(null, new CommandCounters(Map.of()), /* isReplica= */ false, 0);
+      new ServerSample(null, new CommandCounters(Map.of()), new SourceState(Map.of(), 0));
 
   /**
    * The server's settings and counters at one moment.
@@ -74,7 +75,7 @@ public final class RedisChanges implements ChangeFeed {
    * @param flags the value of notify-keyspace-events, or null if the server hides it
    */
   private record ServerSample(
-      @Nullable String flags, CommandCounters counters, boolean isReplica, long writes) {}
+      @Nullable String flags, CommandCounters counters, SourceState state) {}
 
   /**
    * Creates a feed.
@@ -113,11 +114,7 @@ public final class RedisChanges implements ChangeFeed {
     // Wraps the fields of the INFO reply. The 0 is a connection number, which is unused here.
     SourceState state = new SourceState(source.info(), 0);
     CommandCounters counters = CommandCounters.of(source);
-    return new ServerSample(
-        readsSetting ? source.setting(NOTIFY_SETTING) : null,
-        counters,
-        state.isReplica(),
-        state.number("rdb_changes_since_last_save").orElse(0));
+    return new ServerSample(readsSetting ? source.setting(NOTIFY_SETTING) : null, counters, state);
   }
 
   @Override
@@ -130,11 +127,14 @@ public final class RedisChanges implements ChangeFeed {
               + ". If that setting has the letters EA, say so with --redis-notifies");
     }
     if (flags == null
-        ? hasCountedWrites && !hasReceivedWrites
-        : !coversAllTypes(flags) || !flags.contains("A")) {
+        && !hasReceivedWrites
+        && (mayHaveWrites || !sample.state().hasWriteCounter())) {
+      return Optional.of("the source has sent no notification, although it may have been written");
+    }
+    if (flags != null && (!coversAllTypes(flags) || !flags.contains("A"))) {
       return Optional.of("the source's " + NOTIFY_SETTING + " lacks the letters EA");
     }
-    if (sample.isReplica()) {
+    if (sample.state().isReplica()) {
       return Optional.of("the source is a replica, which reloads its keys without notifications");
     }
     return sample.counters().calls().isEmpty()
@@ -181,16 +181,32 @@ public final class RedisChanges implements ChangeFeed {
   private @Nullable String unreportedChange() {
     ServerSample before = sample;
     sample = inspect(before.flags() != null);
-    hasCountedWrites |= sample.writes() > before.writes();
-    if (!Objects.equals(before.flags(), sample.flags()) || sample.isReplica()) {
+    mayHaveWrites |= sample.state().wasWrittenSince(before.state());
+    if (!Objects.equals(before.flags(), sample.flags()) || sample.state().isReplica()) {
       return "The source's settings have changed";
     }
 
     return sample
         .counters()
         .findCommandSince(before.counters(), UNREPORTED_COMMANDS)
+        .or(() -> Optional.of("CONFIG SET").filter(_ -> mayHavePausedNotifications(before)))
         .map(command -> "The source has run " + command)
         .orElse(null);
+  }
+
+  /**
+   * Returns whether CONFIG SET may have hidden a write since the earlier sample. Both samples have
+   * the same setting, so that takes two calls and a write. They are counted anew, because a sample
+   * reads its counters before the setting.
+   */
+  private boolean mayHavePausedNotifications(ServerSample before) {
+    if (sample.counters().callsSince(before.counters(), CONFIG_SET) == 0) {
+      return false;
+    }
+    ServerSample after = inspect(/* readsSetting= */ false);
+    return before.flags() == null
+        || (after.counters().callsSince(before.counters(), CONFIG_SET) != 1
+            && (!after.state().hasWriteCounter() || after.state().wasWrittenSince(before.state())));
   }
 
   private void parse(List<? extends Reply> message, ChangeBatch batch) {

@@ -47,7 +47,10 @@ public final class RedisMigration implements AutoCloseable {
   private final Set<String> announcedReasons = new HashSet<>();
   private final ReplicationLoop loop;
 
-  /** Whether the source restarted with fewer keys before the initial copy was complete. */
+  /**
+   * Whether the source restarted or failed over with fewer keys before the initial copy was
+   * complete.
+   */
   private boolean hasLostKeys;
 
   public RedisMigration(Settings settings, MigrationHost host) {
@@ -108,6 +111,11 @@ public final class RedisMigration implements AutoCloseable {
         mayHaveUnrelatedKeys(hadKeys),
         settings.prunes());
     report.warnOfSkippedDatabases(leftOut);
+    for (String namespace : firstShard().withRetries(firstShard().source::namespacesLeftOut)) {
+      host.printProblem(
+          "warning: the namespace %s stays behind. To copy it, give its token as the password."
+              .formatted(namespace));
+    }
     report.jsonResult().put("databasesLeftOut", leftOut.keySet());
     return report;
   }
@@ -177,8 +185,6 @@ public final class RedisMigration implements AutoCloseable {
             }
             return true;
           });
-      // The source's INFO reply. The dataset is not the same if the source has restarted, or was
-      // replaced by a server other than its replica. Persistent keys have no TTL.
       SourceState after = copy.state();
       hasLostKeys |=
           !copy.hasSameDataset(after) && after.keys() < copy.initialState.persistentKeys();
@@ -205,7 +211,7 @@ public final class RedisMigration implements AutoCloseable {
     }
     throw TransferException.failed(
         "Redis has failed over during each comparison.",
-        "Copy again with --prune when it is stable.");
+        "Copy again with --overwrite when it is stable.");
   }
 
   private long failovers() {
@@ -288,7 +294,10 @@ public final class RedisMigration implements AutoCloseable {
         .anyMatch(i -> !shards.get(i).copy.hasSameDataset(outcome.states().get(i)))) {
       String restart = "The source may have restarted or failed over during the copy";
       if (hasLostKeys || outcome.sum(Findings::targetOnlyCount) > 0) {
-        blockers.add(restart + ", and lost keys. If it has all of them, copy again with --prune.");
+        outcome.shards().forEach(shard -> report.nameKeptKeys(shard, firstShard().target));
+        blockers.add(
+            restart
+                + ", and lost keys. Their copies are kept, and may be the only ones. Copy again with --prune only if nobody needs them.");
       } else {
         host.printProblem("warning: " + restart + ". The copy has the values that it has now.");
       }

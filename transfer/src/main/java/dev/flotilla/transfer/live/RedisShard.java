@@ -1,5 +1,6 @@
 package dev.flotilla.transfer.live;
 
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.transfer.TransferException;
 import dev.flotilla.transfer.resp.MasterLocator;
 import dev.flotilla.transfer.resp.RedisAddress;
@@ -35,7 +36,7 @@ public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
       throw TransferException.failed(
           endpoint + " is a Sentinel.", sentinelAdvice(endpoint.address(), info));
     }
-    if (!isClusterNode(info)) {
+    if (!isClusterNode(endpoint, info)) {
       return List.of(new RedisShard(endpoint, null));
     }
     List<RedisShard> masters = new ArrayList<>();
@@ -74,8 +75,10 @@ public record RedisShard(RedisEndpoint server, @Nullable BitSet slots) {
     return masters;
   }
 
-  public static boolean isClusterNode(Map<String, String> info) {
-    return "1".equals(info.get("cluster_enabled"));
+  public static boolean isClusterNode(RedisEndpoint server, Map<String, String> info) {
+    return info.containsKey("cluster_enabled")
+        ? "1".equals(info.get("cluster_enabled"))
+        : server.tryCall("CLUSTER", "NODES") instanceof Reply.Bulk;
   }
 
   private static String clusterNodes(RedisEndpoint node) {

@@ -4,6 +4,7 @@ import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.transfer.resp.OutageException;
 import dev.flotilla.transfer.resp.RedisEndpoint;
+import dev.flotilla.transfer.resp.RedisReplies;
 import dev.flotilla.transfer.resp.RefusalException;
 import java.time.Duration;
 import java.util.List;
@@ -127,7 +128,7 @@ public sealed class RedisSource permits FlotillaSource {
    * @param before the source's state when that scan began
    */
   Optional<String> checkScan(int database, long seen, SourceState before) {
-    if (!scope.prefix().isEmpty()) {
+    if (!scope.prefix().isEmpty() || !before.countsKeys()) {
       return Optional.empty();
     }
     OptionalLong listed = before.persistentKeys(database);
@@ -172,6 +173,17 @@ public sealed class RedisSource permits FlotillaSource {
           .removeIf(database -> database.getValue() == 0 || scope.includes(database.getKey()));
     }
     return sizes;
+  }
+
+  /** Returns the other namespaces of a Kvrocks, which lists them only to its administrator. */
+  List<String> namespacesLeftOut() {
+    return state().info().containsKey("kvrocks_version")
+            && server.tryCall("NAMESPACE", "GET", "*") instanceof Reply.Array tokens
+        ? RedisReplies.fields(tokens).keySet().stream()
+            .filter(name -> !name.equals("__namespace"))
+            .sorted()
+            .toList()
+        : List.of();
   }
 
   /**

@@ -108,11 +108,6 @@ public final class ShardCopy implements AutoCloseable {
   /** Whether the source has restarted or failed over since {@link #atScanStart}. */
   private boolean isSourceReplaced;
 
-  /** The latest state of the original source, or of a replica that was promoted in its place. */
-  private SourceState trustedState;
-
-  private long failoversAtTrustedState;
-
   public ShardCopy(
       RedisSource source, SourceState initialState, CopyTarget target, MigrationHost host) {
     this.source = source;
@@ -120,7 +115,6 @@ public final class ShardCopy implements AutoCloseable {
     this.scope = source.scope;
     this.initialState = initialState;
     this.atScanStart = initialState;
-    this.trustedState = initialState;
     this.copiedKeyNames = new CopiedNames();
     this.host = host;
     this.failovers =
@@ -178,28 +172,15 @@ public final class ShardCopy implements AutoCloseable {
   }
 
   SourceState state() throws InterruptedException {
-    return withRetries(this::readState);
-  }
-
-  private SourceState readState() {
-    SourceState now = source.state();
-    // Trust a new server only if it is a promoted replica, which has the old master's data.
-    // wasPromotedFrom() compares replication ids, which also match for a master that has restarted
-    // from an old snapshot and lost writes. So also require that a failover to another address was
-    // observed.
-    if (now.isSameInstanceAs(trustedState)
-        || (failovers.count() > failoversAtTrustedState && now.wasPromotedFrom(trustedState))) {
-      trustedState = now;
-      failoversAtTrustedState = failovers.count();
-    }
-    return now;
+    return withRetries(source::state);
   }
 
   /**
-   * Returns false if the source has restarted, or was replaced by a server other than its replica.
+   * Returns false if the source has restarted or failed over since the migration began. Replication
+   * is asynchronous, so even a promoted replica may lack keys whose only copy is now in the target.
    */
   boolean hasSameDataset(SourceState latest) {
-    return latest.isSameInstanceAs(trustedState);
+    return latest.isSameInstanceAs(initialState);
   }
 
   /**
@@ -254,8 +235,7 @@ public final class ShardCopy implements AutoCloseable {
       }
       // A key that is absent after the source was restarted or replaced was lost, not deleted.
       if (read.stream().anyMatch(RespKey::isAbsent)
-          && !source.state().isSameInstanceAs(atScanStart)
-          && !hasSameDataset(readState())) {
+          && !source.state().isSameInstanceAs(atScanStart)) {
         isSourceReplaced = true;
         read.removeIf(RespKey::isAbsent);
       }
@@ -463,7 +443,8 @@ public final class ShardCopy implements AutoCloseable {
    */
   long scan(RedisEndpoint server, int database, BatchVisitor visitor) throws InterruptedException {
     long seen = 0;
-    String cursor = "0";
+    ByteString start = ByteString.copyFromUtf8("0");
+    ByteString cursor = start;
     do {
       boolean listsAll =
           target.isFlotilla() && server.equals(source.server) && !hasSeenKeyOutsidePrefix;
@@ -478,8 +459,13 @@ public final class ShardCopy implements AutoCloseable {
       if (!inBatches(all.stream().filter(scope::includesName).toList(), visitor)) {
         return -1;
       }
-      cursor = RedisReplies.text(RedisReplies.item(page, 0));
-    } while (!cursor.equals("0"));
+      // Kvrocks may use a key as the cursor, so its bytes must stay unchanged.
+      Reply next = RedisReplies.item(page, 0);
+      cursor =
+          next instanceof Reply.Bulk bulk
+              ? bulk.value()
+              : ByteString.copyFromUtf8(RedisReplies.text(next));
+    } while (!cursor.equals(start));
     return seen;
   }
 

@@ -30,7 +30,7 @@ public record SourceState(Map<String, String> info, long connection) {
 
   public boolean isMasterLinkDown() {
     return isReplica()
-        && (fieldEquals("master_link_status", "down")
+        && (!fieldEquals("master_link_status", "up")
             || fieldEquals("master_sync_in_progress", "1"));
   }
 
@@ -55,6 +55,7 @@ public record SourceState(Map<String, String> info, long connection) {
             ? hasSameField(earlier, "run_id")
             : connection == earlier.connection)
         && hasSameField(earlier, "role")
+        && !wasPromotedSince(earlier)
         && (!isReplica() || hasSameField(earlier, "master_replid"));
   }
 
@@ -70,6 +71,11 @@ public record SourceState(Map<String, String> info, long connection) {
 
   boolean hasWriteCounter() {
     return number("rdb_changes_since_last_save").isPresent();
+  }
+
+  /** Returns whether INFO's key counts are current. Kvrocks counts only on DBSIZE SCAN. */
+  boolean countsKeys() {
+    return !info.containsKey("last_dbsize_scan_timestamp");
   }
 
   /**
@@ -136,9 +142,9 @@ public record SourceState(Map<String, String> info, long connection) {
     return Objects.equals(info.get(field), other.info.get(field));
   }
 
-  /** Returns whether this server took over the replication history of the given master. */
-  boolean wasPromotedFrom(SourceState master) {
-    String history = master.info.get("master_replid");
-    return history != null && fieldEquals("master_replid2", history);
+  /** A promotion keeps the former replication id as the second one, which is otherwise zeros. */
+  private boolean wasPromotedSince(SourceState earlier) {
+    return !info.getOrDefault("master_replid2", "").matches("0*")
+        && !hasSameField(earlier, "master_replid2");
   }
 }

@@ -28,11 +28,12 @@
  *       keys, search indexes only cause a warning, and no functions are copied.
  *   <li>A source that is a replica must be connected to its master; to confirm that, the comparison
  *       waits up to a minute for the master's next message. Keys that a source lacks after a
- *       restart are kept in the target, even with {@code --prune}, which otherwise deletes the keys
- *       that only the target has.
+ *       restart or failover are kept in the target, even with {@code --prune}, which otherwise
+ *       deletes the keys that only the target has.
  *   <li>{@link dev.flotilla.transfer.live.FailoverMonitor} follows the master that Sentinels or a
- *       Redis Cluster report. A failover counts as a lost subscription, and a promoted replica as
- *       the same source. Any other change of server counts as a restart.
+ *       Redis Cluster report. A failover counts as a lost subscription and as a restart.
+ *   <li>A server that lacks a command lacks its feature. Any other refusal, or a missing field,
+ *       leaves the answer unknown: another command is asked, or the result is not equal.
  *   <li>Absolute expiry times are preserved if the source is Redis 7.0 or later and both clocks
  *       agree. Otherwise the TTL is copied. The idle times of stream consumers are reset.
  * </ul>

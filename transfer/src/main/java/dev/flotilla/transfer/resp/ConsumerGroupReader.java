@@ -58,7 +58,10 @@ final class ConsumerGroupReader {
         readConsumers(group, elements);
       }
       if (!Reply.ZERO.equals(fields.get("pending"))) {
-        readPending(group, elements);
+        readPending(
+            group,
+            fields.get("pending") instanceof Reply.Int count ? count.value() : Long.MAX_VALUE,
+            elements);
       }
     }
   }
@@ -76,7 +79,8 @@ final class ConsumerGroupReader {
     }
   }
 
-  private void readPending(ByteString group, Consumer<Element> elements) {
+  private void readPending(ByteString group, long expected, Consumer<Element> elements) {
+    long remaining = expected;
     for (String from = "-"; from != null; ) {
       List<? extends Reply> entries = list("XPENDING", key, group, from, "+", PAGE_SIZE);
       long now = clockMillis.getAsLong();
@@ -92,7 +96,11 @@ final class ConsumerGroupReader {
             new Element.Pending(
                 group, id, owner, idle < 0 ? 0 : now - idle, integer(item(entry, 3))));
       }
-      from = entries.size() < PAGE_SIZE ? null : ElementPage.after(id);
+      // A server may return fewer entries than were asked for.
+      remaining -= entries.size();
+      boolean hasMore = entries.size() >= PAGE_SIZE || (remaining > 0 && !entries.isEmpty());
+      String next = ElementPage.after(id);
+      from = hasMore && !from.equals(next) ? next : null;
     }
   }
 

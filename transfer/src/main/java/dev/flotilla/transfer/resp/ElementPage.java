@@ -4,6 +4,7 @@ import static dev.flotilla.transfer.resp.RedisLink.command;
 import static dev.flotilla.transfer.resp.RedisReplies.bytes;
 import static dev.flotilla.transfer.resp.RedisReplies.item;
 import static dev.flotilla.transfer.resp.RedisReplies.strings;
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.dump.Element;
@@ -36,10 +37,15 @@ record ElementPage(List<Element> elements, @Nullable String next) {
       case STRING, UNKNOWN -> command("GET", key);
       case LIST -> command("LRANGE", key, from, Long.parseLong(from) + count - 1);
       case ZSET -> command("ZRANGE", key, from, Long.parseLong(from) + count - 1, "WITHSCORES");
-      case SET -> command("SSCAN", key, from, "COUNT", count);
-      case HASH -> command("HSCAN", key, from, "COUNT", count);
+      case SET -> command("SSCAN", key, cursor(from), "COUNT", count);
+      case HASH -> command("HSCAN", key, cursor(from), "COUNT", count);
       case STREAM -> command("XRANGE", key, from, lastId, "COUNT", count);
     };
+  }
+
+  /** Restores a cursor's bytes. Kvrocks may use the last name of a page, which can be binary. */
+  private static ByteString cursor(String from) {
+    return ByteString.copyFrom(from, ISO_8859_1);
   }
 
   /** Parses the reply to {@link #request} with these arguments. */
@@ -63,7 +69,7 @@ record ElementPage(List<Element> elements, @Nullable String next) {
   }
 
   private static ElementPage fromScan(List<Element> elements, Reply reply) {
-    String cursor = bytes(item(reply, 0)).toStringUtf8();
+    String cursor = bytes(item(reply, 0)).toString(ISO_8859_1);
     return new ElementPage(elements, cursor.equals(START) ? null : cursor);
   }
 

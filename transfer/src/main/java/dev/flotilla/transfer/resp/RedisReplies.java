@@ -68,6 +68,15 @@ public final class RedisReplies {
         });
   }
 
+  /**
+   * Returns whether a reply says that the server lacks the command, and so the feature. After any
+   * other error, such as NOPERM, the answer is unknown.
+   */
+  public static boolean isUnknownCommand(Reply reply) {
+    return reply instanceof Reply.Failure
+        && text(reply).matches("(?i)(ERR:? )?(unknown|unsupported) (\\w+ ){0,2}(sub)?command.*");
+  }
+
   private static RefusalException unexpected(Reply reply) {
     return new RefusalException(
         reply instanceof Reply.Failure

@@ -58,6 +58,10 @@ public final class RespKey {
 
   private @Nullable KeyType type;
   private boolean isTypeAssumed;
+
+  /** Whether TYPE found the key, but a later command did not. */
+  private boolean hasVanished;
+
   private @Nullable String problem;
   private StreamSummary stream = StreamSummary.NONE;
   private @Nullable ElementPage firstPage;
@@ -178,7 +182,11 @@ public final class RespKey {
       onError(reply);
       return;
     }
-    type = TYPES.get(reply instanceof Reply.Status status ? status.text() : bytes(reply));
+    // Kvrocks has a separate type for bitmaps, which GET reads.
+    type =
+        text(reply).equals("bitmap")
+            ? KeyType.STRING
+            : TYPES.get(reply instanceof Reply.Status status ? status.text() : bytes(reply));
     if (type == null && !text(reply).equals("none")) {
       problem = "it has the type " + text(reply) + ", which belongs to a module or a later Redis";
     }
@@ -188,6 +196,7 @@ public final class RespKey {
     if (reply instanceof Reply.Failure) {
       onError(reply);
     } else if (integer(reply) < -1) {
+      hasVanished |= type != null;
       type = null;
     } else if (integer(reply) >= 0) {
       long now = clockMillis.getAsLong();
@@ -212,8 +221,10 @@ public final class RespKey {
             Reply reply = isTooLarge(first) ? link.tryCall("XINFO", "STREAM", name) : first;
             if (reply instanceof Reply.Failure) {
               onError(reply);
+            } else if (StreamSummary.of(reply) instanceof StreamSummary summary) {
+              stream = summary;
             } else {
-              stream = StreamSummary.of(reply);
+              onError(Reply.error("XINFO STREAM lacks last-generated-id or length"));
             }
           });
     }
@@ -263,6 +274,7 @@ public final class RespKey {
     if ((isTypeAssumed || !text.startsWith("WRONGTYPE")) && !text.equals("ERR no such key")) {
       problem = "it cannot be read: " + text;
     }
+    hasVanished = true;
     type = null;
   }
 
@@ -472,7 +484,11 @@ public final class RespKey {
         (type == null || copy.type == null)
             ? isAbsentOrExpiring() && copy.isAbsentOrExpiring()
             : matchesMetadata(copy) && matchesElements(copy);
-    return isSame && problem == null && copy.problem == null;
+    // A server may answer for a key that it cannot read as if the key had just been deleted.
+    return isSame
+        && problem == null
+        && copy.problem == null
+        && (!hasVanished || text(link.tryCall("TYPE", name)).equals("none"));
   }
 
   boolean matchesMetadata(RespKey copy) {
@@ -492,8 +508,23 @@ public final class RespKey {
     ValueDigest other = new ValueDigest(kind, startMillis);
     read(own);
     copy.read(other);
+    if (hasUnreadElements(own.count())) {
+      return false;
+    }
     long endMillis = fieldExpiry.expiringSoonCutoffMillis();
     return own.excludingExpiredBy(endMillis) == other.excludingExpiredBy(endMillis);
+  }
+
+  /**
+   * Returns whether the server counts more elements than its pages had. The copy was made from the
+   * same pages, so comparing the elements would not show that. HLEN may count expired fields.
+   */
+  private boolean hasUnreadElements(long read) {
+    if (read < FIRST_PAGE_SIZE || (type == KeyType.HASH && fieldExpiry.isEnabled())) {
+      return false;
+    }
+    discardFirstPage();
+    return size() > read;
   }
 
   /** A pipeline of commands, with a handler for each reply. */

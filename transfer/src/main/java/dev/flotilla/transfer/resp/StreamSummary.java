@@ -1,6 +1,5 @@
 package dev.flotilla.transfer.resp;
 
-import static dev.flotilla.transfer.resp.RedisReplies.integer;
 import static dev.flotilla.transfer.resp.RedisReplies.item;
 
 import dev.flotilla.redis.resp.Reply;
@@ -16,6 +15,7 @@ import org.jspecify.annotations.Nullable;
  * @param header the stream's ids and counters. {@code entriesAdded} is negative before Redis 7.0,
  *     which has no counters
  * @param firstId the first entry's id, or null if the stream is empty
+ * @param hasGroups false only if the server has counted no consumer groups. Kvrocks has no count
  */
 record StreamSummary(
     StreamHeader header, long length, TreeStream.@Nullable Id firstId, boolean hasGroups) {
@@ -26,19 +26,24 @@ record StreamSummary(
           null,
           /* hasGroups= */ false);
 
-  static StreamSummary of(Reply reply) {
+  /** Parses a reply, or returns null if it lacks the last id or the length. */
+  static @Nullable StreamSummary of(Reply reply) {
     Map<String, Reply> fields = RedisReplies.fields(reply);
+    Reply lastId = fields.get("last-generated-id");
+    if (lastId == null || !(fields.get("length") instanceof Reply.Int length)) {
+      return null;
+    }
     Reply noId = Reply.bulk("0-0");
     return new StreamSummary(
         new StreamHeader(
-            RedisReplies.streamId(fields.getOrDefault("last-generated-id", noId)),
+            RedisReplies.streamId(lastId),
             fields.get("entries-added") instanceof Reply.Int added ? added.value() : -1,
             RedisReplies.streamId(fields.getOrDefault("max-deleted-entry-id", noId))),
-        integer(fields.getOrDefault("length", Reply.ZERO)),
+        length.value(),
         fields.get("first-entry") instanceof Reply.Array first && !first.items().isEmpty()
             ? RedisReplies.streamId(item(first, 0))
             : null,
-        integer(fields.getOrDefault("groups", Reply.ZERO)) > 0);
+        !Reply.ZERO.equals(fields.get("groups")));
   }
 
   boolean matches(StreamSummary other) {

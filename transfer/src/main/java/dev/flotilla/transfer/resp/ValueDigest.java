@@ -19,7 +19,7 @@ final class ValueDigest implements Consumer<Element> {
   private final long firstSecond;
   private final NavigableMap<Long, Long> sumsByExpirySecond = new TreeMap<>();
   private long sum;
-  private long index;
+  private long count;
 
   /**
    * Creates an empty digest. Two digests are comparable only if they have the same {@code
@@ -32,13 +32,18 @@ final class ValueDigest implements Consumer<Element> {
 
   @Override
   public void accept(Element element) {
-    long hash = ElementHashes.hash(type, element, type == KeyType.LIST ? index++ : 0);
+    long hash = ElementHashes.hash(type, element, type == KeyType.LIST ? count : 0);
+    count++;
     long expiresAt = element instanceof Element.Field field ? field.expiresAtMillis() : 0;
     if (expiresAt == 0 || expiresAt / 1_000 > firstSecond + BUCKETED_SECONDS) {
       sum += hash;
     } else {
       sumsByExpirySecond.merge(Math.max(firstSecond, expiresAt / 1_000), hash, Long::sum);
     }
+  }
+
+  long count() {
+    return count;
   }
 
   /**

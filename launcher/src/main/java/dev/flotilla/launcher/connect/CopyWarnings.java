@@ -1,9 +1,7 @@
-package dev.flotilla.launcher.data;
+package dev.flotilla.launcher.connect;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.launcher.connect.HttpApi;
 import dev.flotilla.launcher.exit.CommandFailure;
-import dev.flotilla.server.json.Json;
 import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
@@ -15,52 +13,62 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
+import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
 /**
  * Produces warnings for export and import: about data that an export omits, and about imported keys
  * that may be evicted by a quota (a size limit on a key prefix).
  */
-final class CopyWarnings {
+public final class CopyWarnings {
   private static final Duration TIMEOUT = Duration.ofSeconds(2);
+
+  private static final String UNKNOWN_QUOTAS =
+      "note: the quotas cannot be read, so it is unknown whether one evicts these keys.";
 
   private final HttpApi balancer;
 
-  CopyWarnings(HttpApi balancer) {
+  public CopyWarnings(HttpApi balancer) {
     this.balancer = balancer;
   }
 
-  Optional<String> etcdKeysWarning() {
-    return hasKeys("/api/keyspace/keys" + HttpApi.query("limit", 1))
-        ? Optional.of(
-            "note: the separate keyspace of etcd's clients has keys, which are not exported.")
-        : Optional.empty();
+  public Optional<String> etcdKeysWarning() {
+    return warnOfKeys(
+        "note: the separate keyspace of etcd's clients has keys, which are not exported.",
+        "note: the separate keyspace of etcd's clients is not exported, and could not be checked for keys.",
+        "/api/keyspace/keys" + HttpApi.query("limit", 1));
   }
 
-  Optional<String> nonRedisKeysWarning() {
-    return hasKeys("/v1/kv" + HttpApi.query("end", "redis/", "limit", 1))
-            || hasKeys("/v1/kv" + HttpApi.query("start", "redis0", "limit", 1))
-        ? Optional.of("warning: the keys outside redis/ stay behind. Export them as JSON lines.")
-        : Optional.empty();
+  public Optional<String> nonRedisKeysWarning() {
+    return warnOfKeys(
+        "warning: the keys outside redis/ stay behind. Export them as JSON lines.",
+        "note: any keys outside redis/ stay behind. They could not be listed.",
+        "/v1/kv" + HttpApi.query("end", "redis/", "limit", 1),
+        "/v1/kv" + HttpApi.query("start", "redis0", "limit", 1));
   }
 
   /**
    * Returns a warning if the prefix excludes the internal key that stores the Redis function
    * libraries.
    */
-  Optional<String> omittedFunctionsWarning(String prefix) {
+  public Optional<String> omittedFunctionsWarning(String prefix) {
     String key = StoredLibraries.KEY.toStringUtf8();
-    return !key.startsWith(prefix) && hasKeys("/v1/kv" + HttpApi.query("prefix", key, "limit", 1))
-        ? Optional.of("warning: functions are exported only without a PREFIX.")
-        : Optional.empty();
+    String warning = "warning: functions are exported only without a PREFIX.";
+    return key.startsWith(prefix)
+        ? Optional.empty()
+        : warnOfKeys(warning, warning, "/v1/kv" + HttpApi.query("prefix", key, "limit", 1));
   }
 
   /**
    * Returns a warning for each evicting quota on a prefix within a Redis database. Redis's INFO
    * command does not show such quotas.
    */
-  List<String> redisQuotaWarnings() {
-    return evictingQuotas().keySet().stream()
+  public List<String> redisQuotaWarnings() {
+    Map<ByteString, JsonNode> quotas = evictingQuotas();
+    if (quotas == null) {
+      return List.of(UNKNOWN_QUOTAS);
+    }
+    return quotas.keySet().stream()
         .filter(prefix -> prefix.toStringUtf8().matches("(?s)redis/\\d+/.+"))
         .map(CopyWarnings::evictionWarning)
         .toList();
@@ -75,14 +83,23 @@ final class CopyWarnings {
    * Wraps an import's destination so that, on completion, it reports the evicting quotas that cover
    * any written key.
    */
-  KeyTarget withQuotaCheck(KeyTarget target, CopyReport report) {
+  public KeyTarget withQuotaCheck(KeyTarget target, CopyReport report) {
     Map<ByteString, JsonNode> quotas = evictingQuotas();
+    if (quotas == null) {
+      report.printNotice(UNKNOWN_QUOTAS);
+      return target;
+    }
     return quotas.isEmpty() ? target : new QuotaCheckingTarget(target, quotas, report);
   }
 
-  private Map<ByteString, JsonNode> evictingQuotas() {
+  /** Returns the evicting quotas by prefix, or null if they are unknown. */
+  private @Nullable Map<ByteString, JsonNode> evictingQuotas() {
+    JsonNode document = get(balancer, "/api/quotas");
+    if (document == null) {
+      return null;
+    }
     Map<ByteString, JsonNode> quotas = new LinkedHashMap<>();
-    for (JsonNode quota : get(balancer, "/api/quotas").path("quotas")) {
+    for (JsonNode quota : document.path("quotas")) {
       if (quota.path("evicts").asBoolean(false)) {
         quotas.put(ByteString.copyFromUtf8(quota.path("prefix").asString("")), quota);
       }
@@ -90,19 +107,28 @@ final class CopyWarnings {
     return quotas;
   }
 
-  private boolean hasKeys(String path) {
-    return !get(balancer.withMaxTimeout(TIMEOUT), path).path("keys").isEmpty();
+  private Optional<String> warnOfKeys(String ifAny, String ifUnknown, String... listings) {
+    boolean isUnknown = false;
+    for (String path : listings) {
+      JsonNode page = get(balancer.withMaxTimeout(TIMEOUT), path);
+      if (page != null && !page.path("keys").isEmpty()) {
+        return Optional.of(ifAny);
+      }
+      isUnknown |= page == null;
+    }
+    return isUnknown ? Optional.of(ifUnknown) : Optional.empty();
   }
 
   /**
-   * Fetches a document, or returns a missing node on failure. The user may lack permission for the
-   * query, which must not fail the copy.
+   * Fetches a document, which is empty if the cluster lacks the feature. Returns null after any
+   * other failure, such as a missing permission, which must not fail the copy.
    */
-  private static JsonNode get(HttpApi balancer, String path) {
+  private static @Nullable JsonNode get(HttpApi balancer, String path) {
     try {
-      return balancer.get(path);
+      HttpApi.Response response = balancer.send("GET", path);
+      return response.status() == 200 || response.status() == 404 ? response.document() : null;
     } catch (CommandFailure e) {
-      return Json.MAPPER.missingNode();
+      return null;
     }
   }
 
@@ -145,7 +171,8 @@ final class CopyWarnings {
     @Override
     public void finish() {
       target.finish();
-      Map<ByteString, JsonNode> quotasAfter = evictingQuotas();
+      Map<ByteString, JsonNode> quotasAfter =
+          Objects.requireNonNullElse(evictingQuotas(), quotasBefore);
       importedBytes.forEach((prefix, bytes) -> {
         JsonNode old = Objects.requireNonNull(quotasBefore.get(prefix));
         JsonNode current = quotasAfter.getOrDefault(prefix, old);
@@ -158,7 +185,7 @@ final class CopyWarnings {
           report.fail(
               "not all keys stay: "
                   + quota
-                  + " is full, and evicts. Raise or remove it, and import again.");
+                  + " is full, and evicts. Raise or remove it, and repeat the command.");
         } else {
           report.printNotice(evictionWarning(prefix));
         }
