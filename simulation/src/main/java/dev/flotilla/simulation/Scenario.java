@@ -80,6 +80,8 @@ public record Scenario(
      * must have no faults.
      */
     HOT_KEYS,
+    /** Some Redis values and messages are large, with sizes so small that they are cheap. */
+    LARGE_VALUES,
     /**
      * Additional Redis clients use hash fields with a TTL, and the balancers delete the expired
      * fields.

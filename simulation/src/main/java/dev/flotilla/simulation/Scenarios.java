@@ -67,7 +67,8 @@ public final class Scenarios {
           : scenario;
     }
     if (profile == Profile.LARGE) {
-      return TxnScenarios.withLargeTransactions(generate(seed, Profile.REDIS));
+      Scenario scenario = TxnScenarios.withLargeTransactions(generate(seed, Profile.REDIS));
+      return Math.floorMod(seed, 3) == 0 ? scenario.with(Scenario.Feature.LARGE_VALUES) : scenario;
     }
     if (profile == Profile.QUOTAS) {
       return TxnScenarios.generate(

@@ -145,6 +145,9 @@ public final class Simulation {
       if (redis != null && scenario.features().contains(Scenario.Feature.UNCACHED_READS)) {
         redis.bypassCache();
       }
+      if (redis != null && scenario.features().contains(Scenario.Feature.LARGE_VALUES)) {
+        redis.useLargeValues();
+      }
       if (scenario.features().contains(Scenario.Feature.LARGE_TRANSACTIONS)) {
         elastic.addLargeTransactions(scenario.features().contains(Scenario.Feature.HOT_KEYS));
       }

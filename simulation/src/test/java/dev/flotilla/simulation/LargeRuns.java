@@ -35,6 +35,14 @@ public final class LargeRuns {
     return busy(seed).with(Feature.HOT_KEYS);
   }
 
+  /**
+   * Large values and messages, in ordinary batches for odd seeds and in large jobs for the others.
+   */
+  public static Scenario values(long seed) {
+    Scenario run = seed % 2 == 0 ? busy(seed) : ContendedRuns.ofRedis(ContendedRuns.busy(seed));
+    return run.with(Feature.LARGE_VALUES).with(Feature.REDIS_SUBSCRIBERS);
+  }
+
   /** Steps come late and twice, resolvers abort live attempts, and the disks fill up. */
   public static Scenario lateSteps(long seed) {
     return of(

@@ -32,6 +32,21 @@ class LargeSimulationTest {
   }
 
   @Test
+  void largeValuesSurviveFaultsMovesAndRestores() {
+    Stream.of(
+            LargeRuns.values(1),
+            LargeRuns.values(2),
+            LargeRuns.lateSteps(1),
+            LargeRuns.moves(1),
+            LargeRuns.cuts(1))
+        .map(run -> Simulation.run(run.with(Scenario.Feature.LARGE_VALUES)))
+        .forEach(result ->
+            assertThat(result.passed())
+                .as(() -> SimulationTest.report(result, Profile.LARGE))
+                .isTrue());
+  }
+
+  @Test
   void everyRarePathIsReached() {
     List<RunResult> results =
         Stream.of(1, 2)

@@ -124,7 +124,7 @@ public final class BackupKeySource implements KeySource {
       // The last 0 is the line number, which only keys from a text file have.
       return new SourceKey(
           name,
-          KeyType.of(record.type()),
+          KeyType.of(record.type()).forClients(),
           expiry,
           selection.asStored ? record.revision() : 0,
           0,

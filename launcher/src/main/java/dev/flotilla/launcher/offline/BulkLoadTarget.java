@@ -5,17 +5,15 @@ import dev.flotilla.kv.KvBulkLoad;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.redis.dump.DumpException;
-import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.dump.ValueEncoder;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.transfer.CopyReport;
 import dev.flotilla.transfer.KeyTarget;
 import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.file.ScratchFiles;
-import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Iterator;
-import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
@@ -53,28 +51,29 @@ final class BulkLoadTarget implements KeyTarget {
   public void write(SourceKey key) {
     if (key.name().size() > limits.maxKeyBytes()) {
       report.omit(key.describe(), "its name is longer than limits.key-bytes");
-    } else if (key.type() == KeyType.STRING) {
-      List<Element> string = new ArrayList<>(1);
-      key.value().read(string::add);
-      store(key, ((Element.Value) string.getFirst()).value(), Collections.emptyIterator());
     } else {
       try (ValueEncoder value = new ValueEncoder(key.type(), random, scratch)) {
+        value.allow(ValueSizes.STANDARD.inCluster(limits.maxValueBytes(), /* hasLevel= */ true));
         ByteString root = value.finish(key.value().read(value::add));
-        store(key, root, value.partBytes() == 0 ? Collections.emptyIterator() : value.parts());
+        store(
+            key,
+            value.type(),
+            root,
+            value.partBytes() == 0 ? Collections.emptyIterator() : value.parts());
       } catch (DumpException e) {
         report.omit(key.describe(), String.valueOf(e.getMessage()));
       }
     }
   }
 
-  private void store(SourceKey key, ByteString value, Iterator<PartEdit> parts) {
+  private void store(SourceKey key, KeyType type, ByteString value, Iterator<PartEdit> parts) {
     if (value.size() > limits.maxValueBytes()) {
       report.omit(key.describe(), "its value is larger than limits.value-bytes");
       return;
     }
     KvBulkLoad.NewKey stored = load.begin(key.name());
     parts.forEachRemaining(part -> stored.addPart(part.getNumber(), part.getContent()));
-    stored.finish(key.type().storedType(), value, key.expiresAtMillis());
+    stored.finish(type.storedType(), value, key.expiresAtMillis());
     report.countWritten();
   }
 

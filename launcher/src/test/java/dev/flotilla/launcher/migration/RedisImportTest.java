@@ -198,14 +198,25 @@ final class RedisImportTest {
   }
 
   @Test
+  void largeValuesAreCopied() throws IOException {
+    write("SETRANGE huge 9000000 x");
+    script("redis.call('rpush', 'tail', 1, string.rep('x', 4500000), 2)");
+
+    assertThat(copy(ExitCode.DONE, redis.url(), "--once").out()).contains("Equal");
+
+    assertSame("STRLEN huge", "BITCOUNT huge", "LLEN tail");
+  }
+
+  @Test
   void whatCannotBeCopiedIsNamedAndLeavesNoPart() throws IOException {
-    write("SET fine 1", "SETRANGE huge 5000000 x", "SET " + "k".repeat(5000) + " 1");
+    write("SET fine 1", "SET " + "k".repeat(5000) + " 1");
     write("XADD jobs 1-1 a b", "XGROUP CREATE jobs " + "g".repeat(5000) + " 0");
     write("SELECT 17", "SET far 1", "SELECT 0");
     script(
         """
-        for i = 1, 1500 do redis.call('rpush', 'tail', i) end
-        redis.call('rpush', 'tail', string.rep('x', 4500000))
+        for i = 1, 1500 do redis.call('sadd', 'tail', i) end
+        redis.call('sadd', 'tail', string.rep('x', 4500000))
+        redis.call('zadd', 'huge', 1, string.rep('x', 5000000))
         """);
 
     CommandRun run = copy(ExitCode.FAILED, redis.url(), "--once");
@@ -213,8 +224,8 @@ final class RedisImportTest {
     assertThat(run.out()).contains("Not equal: 6 keys compared, 5 not copied.");
     assertThat(run.err())
         .contains(
-            "not copied: huge in database 0: it has a value above limits.value-bytes",
-            "not copied: tail in database 0: it has a value above limits.value-bytes",
+            "not copied: huge in database 0: ERR a field or member exceeds the fixed limit",
+            "not copied: tail in database 0: ERR a field or member exceeds the fixed limit",
             "not copied: jobs in database 0: ERR the name of a group",
             "not copied: far in database 17: this cluster has the databases 0 to 15",
             "not copied: kkkk");

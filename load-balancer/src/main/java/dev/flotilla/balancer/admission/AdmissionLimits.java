@@ -10,6 +10,7 @@ import org.jspecify.annotations.Nullable;
  *
  * @param usesClusterValueLimit whether the cluster-wide limit on value sizes applies in addition to
  *     {@code maxValueBytes}
+ * @param maxRedisValueBytes the limit of the Redis port, which can store a value in several records
  * @param maxOperations the maximum number of operations in flight
  * @param memory the division of the memory
  * @param maxTimeout the maximum timeout of an operation, which is also the default
@@ -18,6 +19,7 @@ public record AdmissionLimits(
     int maxKeyBytes,
     int maxValueBytes,
     boolean usesClusterValueLimit,
+    int maxRedisValueBytes,
     int maxOperations,
     MemoryPlan memory,
     Duration maxTimeout) {
@@ -47,6 +49,7 @@ public record AdmissionLimits(
         maxKeyBytes,
         maxValueBytes,
         /* usesClusterValueLimit= */ false,
+        maxValueBytes,
         maxOperations,
         memory,
         maxTimeout);
@@ -59,10 +62,12 @@ public record AdmissionLimits(
    */
   public static AdmissionLimits of(
       int maxKeyBytes, @Nullable Integer maxValueBytes, Duration maxTimeout) {
+    int redisBytes = maxValueBytes == null ? ValueLimits.MAX_REDIS_BYTES : maxValueBytes;
     return new AdmissionLimits(
         maxKeyBytes,
-        maxValueBytes == null ? ValueLimits.MAX_BYTES : maxValueBytes,
-        maxValueBytes == null,
+        Math.min(redisBytes, ValueLimits.MAX_BYTES),
+        redisBytes > ValueLimits.MAX_BYTES,
+        redisBytes,
         DEFAULT_OPERATIONS,
         MemoryPlan.forHeap(Runtime.getRuntime().maxMemory()),
         maxTimeout);
@@ -74,6 +79,7 @@ public record AdmissionLimits(
         maxKeyBytes,
         maxValueBytes,
         usesClusterValueLimit,
+        maxRedisValueBytes,
         maxOperations,
         new MemoryPlan(memory.heapBytes(), /* sharesHeap= */ true),
         maxTimeout);

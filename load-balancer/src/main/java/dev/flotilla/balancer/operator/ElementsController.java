@@ -16,6 +16,7 @@ import dev.flotilla.redis.dump.CollectionReader;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.resp.DoubleText;
+import dev.flotilla.redis.view.LimitExceeded;
 import java.util.Set;
 import org.springframework.web.bind.annotation.GetMapping;
 import org.springframework.web.bind.annotation.RestController;
@@ -58,6 +59,8 @@ public final class ElementsController {
     try {
       return CollectionPage.read(parts -> readParts(request, parts), key, root, from, limit)
           .orElseThrow(() -> HttpProblem.notFound("the key is absent"));
+    } catch (LimitExceeded e) {
+      throw HttpProblem.badRequest("the key cannot be shown: " + e.text());
     } catch (DumpException e) {
       throw HttpProblem.internal(ResponseMeta.NONE, "the key cannot be read: " + e.getMessage());
     }

@@ -14,6 +14,7 @@ import dev.flotilla.redis.runtime.Workers;
 import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.ValueSizes;
 import java.time.InstantSource;
 import java.util.IdentityHashMap;
 import java.util.List;
@@ -80,7 +81,9 @@ final class CommandService {
             host.admission()::conservativeMaxValueBytes,
             // The limits for large jobs: commands, scripts and MULTIs that are too big for an
             // optimistic transaction, and lock their keys instead.
-            LargeJobOptions.DEFAULT.withRemainingQuota(host.quotas()::remainingBytes),
+            LargeJobOptions.DEFAULT
+                .withRemainingQuota(host.quotas()::remainingBytes)
+                .withValueSizes(ValueSizes.upTo(host.admission().limits().maxRedisValueBytes())),
             clients.metrics());
     // Connects each event loop that serves connections, with its read cache, to the engine. The
     // engine itself runs on a single event loop.

@@ -87,7 +87,9 @@ final class RedisClients {
 
     this.metrics = metrics;
     MemoryPool pool = host.admission().memory();
-    this.inputLimits = InputLimits.forJobMemory(pool.plan().commandBytes());
+    this.inputLimits =
+        InputLimits.forJobMemory(pool.plan().commandBytes())
+            .withMaxValueBytes(host.admission().limits().maxRedisValueBytes());
     this.memoryQueues = new ConnectionMemory.Queues(pool);
     this.broadcasts = new SharedBuffers<>(pool, messages -> messages.heapBytes);
     this.startNanos = host.nanoTime();

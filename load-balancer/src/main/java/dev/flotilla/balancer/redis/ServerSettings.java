@@ -147,7 +147,10 @@ final class ServerSettings {
    */
   private SortedMap<String, String> fixedSettings() {
     SortedMap<String, String> fixed = new TreeMap<>(settings);
-    fixed.put("proto-max-bulk-len", Integer.toString(host.admission().maxValueBytes()));
+    fixed.put(
+        "proto-max-bulk-len",
+        Integer.toString(
+            Math.max(host.admission().maxValueBytes(), engine.get().valueSizes().maxBytes())));
     return fixed;
   }
 

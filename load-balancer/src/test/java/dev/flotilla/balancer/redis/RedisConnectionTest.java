@@ -39,7 +39,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 @ValueSource(ints = {1, 4})
 final class RedisConnectionTest {
   private static final String LONG_ARGUMENT =
-      "a command may have at most 8388608 bytes in one argument, and limits.value-bytes in a value";
+      "an argument that is no value exceeds the fixed limit of 8388608 bytes";
   private static final String MEBIBYTE = "v".repeat(1 << 20);
 
   private final TestRedisPort port;

@@ -206,6 +206,7 @@ final class TestRedisPort implements AutoCloseable {
               4_096,
               valueBytes,
               followsValueLimit,
+              valueBytes,
               maxOperations,
               MemoryPlan.forHeap(heapBytes),
               Duration.ofSeconds(5));

@@ -8,6 +8,7 @@ import dev.flotilla.proto.kv.v1.Condition;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Splice;
+import dev.flotilla.proto.kv.v1.ValueType;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
@@ -56,6 +57,9 @@ public enum CommandOperation implements Operation<Command> {
     @Override
     public int level(Command command) {
       Put put = command.getPut();
+      if (put.getType() == ValueType.VALUE_TYPE_LARGE_STRING) {
+        return Levels.V0_7;
+      }
       // Release 0.6 added Redis hashes with expiring fields, whose values have this header.
       if (FieldExpiry.of(put.getType(), put.getValue()) != null) {
         return Levels.V0_6;

@@ -5,6 +5,9 @@ public final class ValueLimits {
   /** The maximum value size of a new cluster. No cluster has a higher limit. */
   public static final int MAX_BYTES = 4 << 20;
 
+  /** The largest string or element of the Redis port, which stores it in several records. */
+  public static final int MAX_REDIS_BYTES = 512 << 20;
+
   /**
    * The maximum value size of a cluster that was bootstrapped before release 0.5. No cluster has a
    * lower limit.

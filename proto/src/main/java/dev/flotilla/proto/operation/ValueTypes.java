@@ -36,6 +36,8 @@ public final class ValueTypes {
    * diverge. Changing it therefore needs a new feature level (the cluster-wide format version).
    */
   public static String wrongTypeMessage(ValueType type) {
-    return "the key holds a Redis " + name(type) + ", which only the Redis port can read";
+    return "the key holds a Redis "
+        + name(type).replace('_', ' ')
+        + ", which only the Redis port can read";
   }
 }

@@ -5,7 +5,9 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.LimitExceeded;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -19,6 +21,14 @@ import java.util.function.Function;
  * @param elements the elements, which are fewer than requested if they would exceed about 1 MiB
  */
 public record CollectionPage(KeyType type, long size, List<Element> elements) {
+  /** A page is read outside the balancer's memory pool, so it must stay small. */
+  private static final JobLimits NO_LARGE_VALUES =
+      new JobLimits() {
+        @Override
+        public void chargeValueRead(long bytes) {
+          throw new LimitExceeded("it has a large value, which only the Redis port can read");
+        }
+      };
 
   /**
    * Reads up to {@code count} elements, starting at rank {@code from}.
@@ -49,6 +59,7 @@ public record CollectionPage(KeyType type, long size, List<Element> elements) {
             });
     // The transfer decodes the stored pages into elements. run() repeats the read until no page is
     // missing.
+    view.limits = NO_LARGE_VALUES;
     ElementTransfer transfer = ElementTransfer.of(item.type(), view, key);
     return Optional.of(view.run(() -> transfer.page(from, from + count)));
   }

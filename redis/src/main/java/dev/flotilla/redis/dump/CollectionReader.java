@@ -96,7 +96,7 @@ public final class CollectionReader {
   }
 
   public KeyType type() {
-    return initialItem.type();
+    return initialItem.type().forClients();
   }
 
   public long revision() {
@@ -181,6 +181,6 @@ public final class CollectionReader {
   }
 
   private boolean isOrderedByPosition() {
-    return type().trees().getFirst().order() == Order.POSITION;
+    return initialItem.type().trees().getFirst().order() == Order.POSITION;
   }
 }

@@ -3,6 +3,7 @@ package dev.flotilla.redis.dump;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.TreeStream.Id;
+import dev.flotilla.redis.view.KeyType;
 import java.util.List;
 
 /**
@@ -16,6 +17,16 @@ public sealed interface Element {
   int MAX_CHUNK_BYTES = 1 << 20;
 
   long bytes();
+
+  /** Returns the size of the element's field or member, which is never in overflow pages. */
+  static int nameBytes(KeyType type, Element element) {
+    return switch (element) {
+      case Field field -> field.name().size();
+      case Scored scored -> scored.member().size();
+      case Value member when type.isHashOrdered() -> member.value().size();
+      default -> 0;
+    };
+  }
 
   /** Returns how many elements from the start of the list fit into one chunk. */
   static int firstChunkSize(List<Element> elements) {

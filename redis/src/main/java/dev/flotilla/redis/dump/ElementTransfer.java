@@ -5,6 +5,7 @@ import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.Slice;
 import dev.flotilla.redis.tree.StoredCollection;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.tree.TreeList;
 import dev.flotilla.redis.tree.TreeMembers;
@@ -12,7 +13,6 @@ import dev.flotilla.redis.tree.TreeZSet;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -65,7 +65,7 @@ interface ElementTransfer {
    */
   static ElementTransfer of(KeyType type, KeyView view, ByteString key) {
     return switch (type) {
-      case STRING -> new StringTransfer(view, key);
+      case STRING, LARGE_STRING -> new StringTransfer(view, key);
       case LIST -> new ListTransfer(view, key);
       case SET ->
           new ScanTransfer<>(
@@ -118,13 +118,15 @@ interface ElementTransfer {
 
     @Override
     public CollectionPage page(long from, long to) {
-      Element value = new Element.Value(Objects.requireNonNull(view.get(key)).value());
-      return new CollectionPage(KeyType.STRING, 1, from == 0 ? List.of(value) : List.of());
+      // The key may have been deleted since the export found it.
+      ByteString value = from == 0 ? StoredString.get(view, key) : null;
+      return new CollectionPage(
+          KeyType.STRING, 1, value == null ? List.of() : List.of(new Element.Value(value)));
     }
 
     @Override
     public void add(List<Element> elements, @Nullable CollectionHeader header) {
-      view.put(key, KeyType.STRING, value(elements.getFirst()), 0);
+      StoredString.put(view, key, value(elements.getFirst()), 0);
     }
   }
 

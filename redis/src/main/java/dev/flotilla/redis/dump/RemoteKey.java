@@ -15,6 +15,7 @@ import dev.flotilla.redis.tree.PageDiff;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyType;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -48,6 +49,9 @@ final class RemoteKey extends TreeView {
   private final PageCache cache = new PageCache(CACHE_BYTES);
   private @Nullable Item item;
   private int rootChanges;
+  private int partsPerRead;
+
+  JobLimits limits = JobLimits.ORDINARY;
 
   // The pages fetched for the current step. They are kept here because the cache may evict a page
   // or reject a large one.
@@ -111,6 +115,7 @@ final class RemoteKey extends TreeView {
    */
   <T extends @Nullable Object> T run(Supplier<T> step) {
     fetched.clear();
+    partsPerRead = MAX_PARTS_PER_READ;
     int changesBefore = rootChanges;
     while (rootChanges - changesBefore < MAX_ROOT_CHANGES_PER_STEP) {
       missingStamps.clear();
@@ -123,6 +128,10 @@ final class RemoteKey extends TreeView {
       try {
         result = step.get();
       } catch (CommandError unreadable) {
+        if (!missingStamps.isEmpty()) {
+          fetch(rootChanges > changesBefore); // an element was cut off by a missing overflow page
+          continue;
+        }
         throw new DumpException(
             item != null && item.value().equals(StoredCollection.IMPORT_PLACEHOLDER)
                 ? "its import has not finished"
@@ -142,10 +151,11 @@ final class RemoteKey extends TreeView {
       wanted.addAll(usedParts);
     }
     wanted.addAll(toPrefetch);
-    List<Long> numbers = wanted.stream().limit(MAX_PARTS_PER_READ).toList();
+    List<Long> numbers = wanted.stream().limit(partsPerRead).toList();
     KvAnswer answer = cluster.apply(read(key, numbers));
     while (DumpException.isTooLarge(answer) && numbers.size() > 1) {
-      numbers = numbers.subList(0, numbers.size() / 2);
+      partsPerRead = numbers.size() / 2;
+      numbers = numbers.subList(0, partsPerRead);
       answer = cluster.apply(read(key, numbers));
     }
     CommandResult result = resultOf(answer);
@@ -222,6 +232,11 @@ final class RemoteKey extends TreeView {
   @Override
   public void deletePart(ByteString key, long number) {
     write.addEdits(PartEdit.newBuilder().setNumber(number).setDelete(true));
+  }
+
+  @Override
+  public JobLimits limits() {
+    return limits;
   }
 
   @Override

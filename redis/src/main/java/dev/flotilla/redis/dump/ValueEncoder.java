@@ -2,10 +2,13 @@ package dev.flotilla.redis.dump;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.PartEdit;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.ValueSizes;
 import java.nio.channels.SeekableByteChannel;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -40,6 +43,7 @@ public final class ValueEncoder implements AutoCloseable {
   private @Nullable Item root;
   private @Nullable DumpException failure;
   private boolean hasConsumerGroups;
+  private ValueSizes valueSizes = ValueSizes.INLINE;
 
   /**
    * Creates an encoder with the default memory limit.
@@ -74,6 +78,9 @@ public final class ValueEncoder implements AutoCloseable {
   public void add(Element element) {
     if (bufferedBytes > memoryBytes) {
       insertBuffered(null);
+    }
+    if (Element.nameBytes(type, element) > ValueLimits.MAX_BYTES) {
+      failure = new DumpException("it has a field or member of more than 4 MiB");
     }
     buffered.add(element);
     bufferedBytes +=
@@ -132,6 +139,8 @@ public final class ValueEncoder implements AutoCloseable {
       }
     } catch (DumpException e) {
       failure = e;
+    } catch (LimitExceeded e) {
+      failure = new DumpException("its value is larger than limits.value-bytes");
     }
     buffered.clear();
     bufferedBytes = 0;
@@ -161,6 +170,16 @@ public final class ValueEncoder implements AutoCloseable {
       case Element.Scored scored -> scored.member();
       default -> ((Element.Value) element).value();
     };
+  }
+
+  /** Allows large values, as far as the target does. */
+  public void allow(ValueSizes sizes) {
+    valueSizes = sizes;
+  }
+
+  /** Returns the stored type of the finished value, which for a string depends on its size. */
+  public KeyType type() {
+    return root == null ? type : root.type();
   }
 
   @Override
@@ -204,6 +223,11 @@ public final class ValueEncoder implements AutoCloseable {
     @Override
     public void deletePart(ByteString key, long number) {
       pages.put(Math.toIntExact(number), ByteString.EMPTY);
+    }
+
+    @Override
+    public ValueSizes valueSizes() {
+      return valueSizes;
     }
 
     @Override

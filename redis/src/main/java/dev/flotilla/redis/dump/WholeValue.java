@@ -30,7 +30,7 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
    * @throws LimitExceeded if the value exceeds the size limit of a reply
    */
   public static WholeValue read(KeyView view, ByteString key, Item item) {
-    if (item.knownType() != KeyType.STRING && !TreeCopy.readAll(view, key, item.type())) {
+    if (!item.knownType().isString() && !TreeCopy.readAll(view, key, item.type())) {
       throw NotReadYet.INSTANCE;
     }
     ElementTransfer transfer = ElementTransfer.of(item.type(), view, key);
@@ -40,7 +40,7 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
       elements.addAll(step.elements());
       nextStep = step.next();
     }
-    return new WholeValue(item.type(), elements, transfer.header());
+    return new WholeValue(item.type().forClients(), elements, transfer.header());
   }
 
   /**
@@ -53,7 +53,7 @@ public record WholeValue(KeyType type, List<Element> elements, @Nullable Collect
     transfer.add(elements, header);
     // page(0, 0) is an empty range of elements, whose size() is still the element count of the
     // whole key.
-    if (header == null && transfer.page(0, 0).size() != elements.size()) {
+    if (header == null && !type.isString() && transfer.page(0, 0).size() != elements.size()) {
       throw new DumpException("an element comes twice");
     }
   }

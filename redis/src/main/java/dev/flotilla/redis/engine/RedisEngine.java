@@ -9,6 +9,7 @@ import dev.flotilla.redis.lane.DirectSets;
 import dev.flotilla.redis.lane.FieldReclaimer;
 import dev.flotilla.redis.lane.LaneContext;
 import dev.flotilla.redis.lane.LaneScheduler;
+import dev.flotilla.redis.lane.LargeMessages;
 import dev.flotilla.redis.listing.DatabaseListing;
 import dev.flotilla.redis.pubsub.Broker;
 import dev.flotilla.redis.pubsub.NotificationSetting;
@@ -25,10 +26,13 @@ import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.tracking.TrackedKeys;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.redis.waiting.Waiters;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 import java.util.function.IntSupplier;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Creates and owns the components that all Redis sessions of a balancer share, such as the lanes
@@ -39,7 +43,6 @@ import java.util.random.RandomGenerator;
 public final class RedisEngine {
   private final CommandTable table;
   private final EngineEnvironment environment;
-  private final IntSupplier maxValueBytes;
 
   /** The limits on the size and the number of keys of one job (a command, MULTI or script). */
   private final InputLimits inputLimits;
@@ -92,7 +95,7 @@ public final class RedisEngine {
       EngineEvents events) {
     this.table = table;
     this.environment = environment;
-    this.maxValueBytes = maxValueBytes;
+
     this.inputLimits = InputLimits.forJobMemory(environment.memory().plan().commandBytes());
     this.events = events;
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());
@@ -102,7 +105,12 @@ public final class RedisEngine {
     blockedClients = new Waiters(environment.watches(), tasks, RedisKeys.ALL_DATABASES);
     broker =
         new Broker(
-            router, environment.watches(), tasks, RedisKeys.ALL_DATABASES, environment.memory());
+            router,
+            environment.watches(),
+            tasks,
+            RedisKeys.ALL_DATABASES,
+            environment.memory(),
+            this::readMessage);
     trackedKeys = new TrackedKeys(environment.watches(), tasks, environment.memory());
     laneContext =
         new LaneContext(
@@ -132,6 +140,10 @@ public final class RedisEngine {
     fieldReclaimer.tick();
   }
 
+  private void readMessage(ByteString key, Consumer<@Nullable ByteString> callback) {
+    LargeMessages.read(lanes, key, callback);
+  }
+
   private RandomGenerator newRandom() {
     return new SplittableRandom(environment.router().random().nextLong());
   }
@@ -146,7 +158,7 @@ public final class RedisEngine {
     LoopLink link = new LoopLink(loop, environment.loop());
     return new SessionContext(
         table,
-        maxValueBytes,
+        () -> valueSizes().inlineBytes(),
         inputLimits,
         events,
         environment,
@@ -160,6 +172,10 @@ public final class RedisEngine {
         idlePops,
         broker,
         trackedKeys);
+  }
+
+  public ValueSizes valueSizes() {
+    return laneContext.valueSizes();
   }
 
   public SubscriberCounter subscriberCounter() {

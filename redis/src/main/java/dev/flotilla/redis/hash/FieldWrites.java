@@ -9,6 +9,7 @@ import dev.flotilla.redis.command.TimeScale;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.LazyFieldExpiry;
+import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.KeyEvent;
@@ -107,7 +108,7 @@ final class FieldWrites {
     events.add(KeyEvent.HSET);
     for (Options pairs = new Options(parsed.fields, 0); pairs.hasNext(); ) {
       ByteString name = requireWithinSizeLimit(context, pairs.next());
-      ByteString value = requireWithinSizeLimit(context, pairs.next());
+      ByteString value = StoredCollection.requireValueWithinLimit(context, pairs.next());
       if (parsed.deadline.isPresent()) {
         expire(new HashField(name, value), parsed.deadline.getAsLong());
       } else {

@@ -22,6 +22,7 @@ import dev.flotilla.redis.tree.CollectionScan;
 import dev.flotilla.redis.tree.HashField;
 import dev.flotilla.redis.tree.LazyFieldExpiry;
 import dev.flotilla.redis.tree.RandomSampling;
+import dev.flotilla.redis.tree.StoredCollection;
 import dev.flotilla.redis.tree.TreeHash;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
@@ -207,14 +208,16 @@ public final class HashCommands {
    */
   private static boolean put(
       CommandContext context, TreeHash hash, ByteString field, ByteString value) {
-    return hash.put(requireWithinSizeLimit(context, field), requireWithinSizeLimit(context, value));
+    return hash.put(
+        requireWithinSizeLimit(context, field),
+        StoredCollection.requireValueWithinLimit(context, value));
   }
 
   private static void putKeepingExpiry(
       CommandContext context, TreeHash hash, ByteString field, ByteString value) {
     hash.put(
         requireWithinSizeLimit(context, field),
-        requireWithinSizeLimit(context, value),
+        StoredCollection.requireValueWithinLimit(context, value),
         hash.deadlineOf(field));
   }
 
@@ -302,12 +305,11 @@ public final class HashCommands {
   }
 
   private static Reply hexists(CommandContext context, List<ByteString> arguments) {
-    return Reply.flag(openToRead(context, arguments).get(arguments.get(2)) != null);
+    return Reply.flag(openToRead(context, arguments).valueLength(arguments.get(2)) >= 0);
   }
 
   private static Reply hstrlen(CommandContext context, List<ByteString> arguments) {
-    ByteString value = openToRead(context, arguments).get(arguments.get(2));
-    return Reply.integer(value == null ? 0 : value.size());
+    return Reply.integer(Math.max(0, openToRead(context, arguments).valueLength(arguments.get(2))));
   }
 
   private static Reply hlen(CommandContext context, List<ByteString> arguments) {

@@ -17,11 +17,10 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyEvent;
-import dev.flotilla.redis.view.KeyType;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Objects;
@@ -93,8 +92,9 @@ public final class HyperLogLogCommands {
 
   private static @Nullable HyperLogLogString find(CommandContext context, ByteString key) {
     context.chargeWork(REGISTERS_COST);
-    Item item = context.get(key, KeyType.STRING);
-    return item == null ? null : new HyperLogLogString(item.value());
+    StoredString string = StoredString.open(context, key);
+    // No valid HyperLogLog is that long, so a large string need not be read to its end.
+    return string.exists() ? new HyperLogLogString(string.read(0, 1 << 20)) : null;
   }
 
   private static HyperLogLogString findOrEmpty(CommandContext context, ByteString key) {
@@ -111,7 +111,8 @@ public final class HyperLogLogCommands {
       changed |= sketch.add(element);
     }
     if (changed) {
-      context.update(arguments.get(1), KeyType.STRING, old.withRegisters(sketch, old.isSparse()));
+      StoredString.open(context, arguments.get(1))
+          .replace(old.withRegisters(sketch, old.isSparse()));
     }
     return Reply.flag(changed);
   }
@@ -129,7 +130,8 @@ public final class HyperLogLogCommands {
     HyperLogLog union = new HyperLogLog();
     boolean allSparse = addKeys(context, arguments, union);
     ByteString key = arguments.get(1);
-    context.update(key, KeyType.STRING, findOrEmpty(context, key).withRegisters(union, allSparse));
+    StoredString.open(context, key)
+        .replace(findOrEmpty(context, key).withRegisters(union, allSparse));
     return Reply.OK;
   }
 
@@ -175,8 +177,8 @@ public final class HyperLogLogCommands {
 
   private static boolean makeDense(CommandContext context, ByteString key, HyperLogLogString old) {
     if (old.isSparse()) {
-      context.update(
-          key, KeyType.STRING, old.withRegisters(old.decode(), /* mayBeSparse= */ false));
+      StoredString.open(context, key)
+          .replace(old.withRegisters(old.decode(), /* mayBeSparse= */ false));
     }
     return old.isSparse();
   }

@@ -101,6 +101,7 @@ public final class ObjectCommands {
               found.valueBytes() > MAX_EMBEDDED_BYTES
                   ? "raw"
                   : shortStringEncoding(context.get(key));
+          case LARGE_STRING -> "raw";
           case LIST ->
               TreeList.open(context, key).bytes() <= MAX_LIST_BYTES ? LISTPACK : "quicklist";
           case SET -> setEncoding(TreeMembers.open(context, key));

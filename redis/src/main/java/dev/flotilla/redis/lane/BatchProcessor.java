@@ -458,7 +458,7 @@ final class BatchProcessor {
     context.events.conflict();
     batch.lane().recordConflict(now);
     if (lastReads != null
-        && lastReads.bytes() > MAX_CONTENDED_BYTES
+        && Math.max(lastReads.bytes(), batch.memory.peakValueBytes()) > MAX_CONTENDED_BYTES
         && ++largeReadConflicts > 1
         && context.hasLargeTransactions()) {
       shrinkOrReject(EngineErrors.tooMuchWritten(context.maxTxnBytes()));

@@ -227,7 +227,7 @@ final class CommitPlan {
     if (content.isEmpty()) {
       cache.remove(key.name, number);
     } else {
-      cache.put(key.name, number, content);
+      cache.putWritten(key.name, number, content);
     }
   }
 

@@ -11,8 +11,10 @@ import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
+import dev.flotilla.redis.view.NeedsMoreTime;
 import dev.flotilla.redis.view.RedisLimit;
 import dev.flotilla.redis.view.StaleRead;
+import dev.flotilla.redis.view.ValueSizes;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -31,6 +33,17 @@ import org.jspecify.annotations.Nullable;
  * or null if this run has not written the key.
  */
 class DatabaseView implements KeyView {
+  /** A run on cached records has no memory of its own, so it leaves large reads to a lane. */
+  private static final JobLimits CACHED_RUN =
+      new JobLimits() {
+        @Override
+        public void chargeValueRead(long bytes) {
+          if (bytes > ExecutionTier.EVENT_LOOP.maxBytes) {
+            throw NeedsMoreTime.INSTANCE;
+          }
+        }
+      };
+
   final BatchWorkspace workspace;
   ByteString prefix;
 
@@ -197,9 +210,7 @@ class DatabaseView implements KeyView {
   private void checkSize(ByteString value) {
     int max = workspace.context.maxValueBytes.getAsInt();
     if (value.size() > max) {
-      throw new LimitExceeded(
-          RedisLimit.VALUE_SIZE,
-          "ERR string exceeds maximum allowed size (limits.value-bytes is " + max + ")");
+      throw new LimitExceeded(RedisLimit.VALUE_SIZE, valueSizes().stringTooLong());
     }
   }
 
@@ -307,7 +318,7 @@ class DatabaseView implements KeyView {
 
   @Override
   public JobLimits limits() {
-    return workspace.memory == null ? JobLimits.ORDINARY : workspace.memory;
+    return workspace.memory == null ? CACHED_RUN : workspace.memory;
   }
 
   @Override
@@ -342,6 +353,11 @@ class DatabaseView implements KeyView {
   @Override
   public void deletePart(ByteString key, long number) {
     putPart(key, number, ByteString.EMPTY, ByteString.EMPTY);
+  }
+
+  @Override
+  public ValueSizes valueSizes() {
+    return workspace.context.valueSizes();
   }
 
   @Override

@@ -498,7 +498,7 @@ final class JobContext extends DatabaseView implements CommandContext {
     if (!access.permissions.mayWrite(key)) {
       throw access.deny(key, /* write= */ true, PubSubCommands.NO_PERMISSION);
     }
-    workspace.writes.publish(new MessageLog.Message(channel, message, isSharded));
+    workspace.writes.publish(MessageLog.Message.of(this, channel, message, isSharded));
     return isSharded ? channels().shardedSubscribers(channel) : channels().receivers(channel);
   }
 

@@ -18,6 +18,7 @@ import dev.flotilla.redis.runtime.LargeJobOptions;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.view.Channels;
 import dev.flotilla.redis.view.Item;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.redis.waiting.Waiters;
 import dev.flotilla.slot.Slots;
 import java.util.List;
@@ -134,6 +135,13 @@ public final class LaneContext {
 
   int maxTxnBytes() {
     return TxnLimits.maxBytes(router.layout().level());
+  }
+
+  /** Returns the sizes of values that the cluster allows now. Called on any thread. */
+  public ValueSizes valueSizes() {
+    return largeJobOptions
+        .valueSizes()
+        .inCluster(maxValueBytes.getAsInt(), router.layout().level() >= Levels.V0_7);
   }
 
   long nanoTime() {

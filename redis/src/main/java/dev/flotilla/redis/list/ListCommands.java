@@ -121,7 +121,7 @@ public final class ListCommands {
       return Reply.ZERO;
     }
     for (ByteString element : new Options(arguments, 2).rest()) {
-      add(list, StoredCollection.requireWithinSizeLimit(context, element), atEnd);
+      add(list, StoredCollection.requireValueWithinLimit(context, element), atEnd);
     }
     list.save();
     return Reply.integer(list.size());
@@ -157,7 +157,7 @@ public final class ListCommands {
     if (index < 0) {
       throw new CommandError("ERR index out of range");
     }
-    list.set(index, StoredCollection.requireWithinSizeLimit(context, arguments.get(3)));
+    list.set(index, StoredCollection.requireValueWithinLimit(context, arguments.get(3)));
     list.save();
     return Reply.OK;
   }

@@ -76,10 +76,10 @@ final class ListSearches {
     if (pivot.isEmpty()) {
       return Reply.integer(-1);
     }
-    // requireWithinSizeLimit() rejects an element that is too large.
+    // requireValueWithinLimit() rejects an element that is too large.
     list.insert(
         pivot.getFirst() + (after ? 1 : 0),
-        StoredCollection.requireWithinSizeLimit(context, arguments.get(4)));
+        StoredCollection.requireValueWithinLimit(context, arguments.get(4)));
     list.save();
     return Reply.integer(list.size());
   }

@@ -42,6 +42,10 @@ public final class JobMemory implements JobLimits {
   private long scriptBytes;
   private long elementBytes;
   private long pageBytes;
+  private long valueBytes;
+  private long sharedBytes;
+
+  private long peakValueBytes;
 
   /**
    * Creates an empty reservation.
@@ -114,6 +118,7 @@ public final class JobMemory implements JobLimits {
   public void beginRun(LongSupplier data) {
     endJob();
     earlierJobsBytes = 0;
+    sharedBytes = 0;
     dataBytes = data;
   }
 
@@ -127,11 +132,12 @@ public final class JobMemory implements JobLimits {
   public void endCommand() {
     elementBytes = 0;
     pageBytes = 0;
+    valueBytes = 0;
   }
 
   private long usedBytes() {
-    long commandBytes = scriptBytes + elementBytes + pageBytes;
-    return dataBytes.getAsLong() + earlierJobsBytes + replyBytes + commandBytes;
+    long commandBytes = scriptBytes + Math.max(elementBytes, valueBytes) + pageBytes;
+    return dataBytes.getAsLong() - sharedBytes + earlierJobsBytes + replyBytes + commandBytes;
   }
 
   public boolean isNearlyFull() {
@@ -169,6 +175,33 @@ public final class JobMemory implements JobLimits {
   public void chargePageMemory(long moreBytes) {
     pageBytes = Math.max(0, pageBytes + moreBytes);
     check();
+  }
+
+  @Override
+  public void chargeValueRead(long bytes) {
+    valueBytes += bytes;
+    expectValueBytes(valueBytes, /* isWrite= */ false);
+    check();
+  }
+
+  @Override
+  public void expectValueBytes(long bytes, boolean isWrite) {
+    peakValueBytes = Math.max(peakValueBytes, bytes);
+    if (!isLarge && isWrite) {
+      ORDINARY.checkWriteSize(bytes);
+    } else if (!isLarge) {
+      ORDINARY.checkElementLimits(1, bytes);
+    }
+  }
+
+  /** Returns the most that a command has wanted of large values, even if its reads then failed. */
+  public long peakValueBytes() {
+    return peakValueBytes;
+  }
+
+  @Override
+  public void shareArgumentBytes(long bytes) {
+    sharedBytes = Math.max(sharedBytes, bytes);
   }
 
   @Override

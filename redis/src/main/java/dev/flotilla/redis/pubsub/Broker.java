@@ -50,13 +50,19 @@ public final class Broker {
    * @param keys the key range that covers all Redis databases
    */
   public Broker(
-      KvService router, Watches watches, TaskLoop loop, KeyInterval keys, MemoryPool memory) {
+      KvService router,
+      Watches watches,
+      TaskLoop loop,
+      KeyInterval keys,
+      MemoryPool memory,
+      MessageDelivery.TextReader texts) {
     this.memory = memory;
     this.loop = loop;
     this.subscriptions = new Subscriptions(router, loop);
-    this.messages = new MessageFeed(router, watches, loop, subscriptions, /* isSharded= */ false);
+    this.messages =
+        new MessageFeed(router, watches, loop, subscriptions, texts, /* isSharded= */ false);
     this.shardedMessages =
-        new MessageFeed(router, watches, loop, subscriptions, /* isSharded= */ true);
+        new MessageFeed(router, watches, loop, subscriptions, texts, /* isSharded= */ true);
     this.notifications = new NotificationSetting(router, loop);
     this.keyEvents = new KeyEvents(watches, loop, keys, subscriptions, notifications);
   }

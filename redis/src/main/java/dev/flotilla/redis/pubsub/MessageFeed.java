@@ -23,7 +23,7 @@ import java.util.Map;
  * is the write history of one stored key, its <i>head</i>. Every publish to the log overwrites that
  * key, so its revision serves as the log position.
  */
-final class MessageFeed implements OnDemandWatch.Listener {
+final class MessageFeed implements OnDemandWatch.Listener, MessageDelivery.Positions {
   private record Waiter(List<ByteString> heads, OneShotCallback callback) {
     boolean isDone() {
       return callback.isDone();
@@ -43,6 +43,8 @@ final class MessageFeed implements OnDemandWatch.Listener {
    * once per second.
    */
   private final OnDemandWatch watch;
+
+  private final MessageDelivery delivery;
 
   /** The callers of {@link #catchUp} that are waiting for the next read of the heads. */
   private List<Waiter> queued = new ArrayList<>();
@@ -66,11 +68,13 @@ final class MessageFeed implements OnDemandWatch.Listener {
       Watches watches,
       TaskLoop loop,
       Subscriptions subscriptions,
+      MessageDelivery.TextReader texts,
       boolean isSharded) {
     this.isSharded = isSharded;
     this.router = router;
     this.loop = loop;
     this.subscriptions = subscriptions;
+    this.delivery = new MessageDelivery(subscriptions, texts, this, isSharded);
     this.watch =
         new OnDemandWatch(
             watches,
@@ -162,28 +166,28 @@ final class MessageFeed implements OnDemandWatch.Listener {
 
   @Override
   public void onEvents(List<Event> events) {
-    for (MessageLog.Entry entry : MessageLog.read(events)) {
-      if (entry.revision() > deliveredRevision(entry.head())) {
-        delivered.put(entry.head(), entry.revision());
-        List<ByteString> messages = entry.messages();
-        for (int i = 0; i < messages.size(); i += 2) {
-          if (isSharded) {
-            subscriptions.deliverSharded(messages.get(i), messages.get(i + 1));
-          } else {
-            // Channel and payload. The last argument is only for keyspace notifications, where it
-            // is the key that subscribers must be permitted to read.
-            subscriptions.deliver(messages.get(i), messages.get(i + 1), null);
-          }
-        }
-      }
-    }
-    subscriptions.flush();
+    MessageLog.read(events).forEach(delivery::add);
+    delivery.deliver();
+  }
+
+  @Override
+  public boolean isDelivered(MessageLog.Entry entry) {
+    return entry.revision() <= deliveredRevision(entry.head());
+  }
+
+  @Override
+  public void onDelivered(MessageLog.Entry entry) {
+    delivered.merge(entry.head(), entry.revision(), Math::max);
+  }
+
+  @Override
+  public void onPause() {
     advance();
   }
 
   @Override
   public void onInterrupted() {
-    subscriptions.all(isSharded).forEach(Subscriber::disconnectForMissedMessages);
+    delivery.disconnectAll();
     // Read the heads again for these callers. The watch may restart after the revisions that they
     // wait for, and would then never report those revisions.
     queued.addAll(active);

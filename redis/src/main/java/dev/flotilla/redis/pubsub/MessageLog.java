@@ -6,8 +6,11 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.syntax.PackedStrings;
+import dev.flotilla.redis.tree.StoredString;
+import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -48,7 +51,29 @@ public final class MessageLog {
   public static final ByteString HEAD = PREFIX.concat(ByteString.copyFromUtf8("0"));
 
   /** A message to publish. */
-  public record Message(ByteString channel, ByteString text, boolean isSharded) {}
+  public record Message(
+      ByteString channel, ByteString text, boolean isSharded, boolean isReference) {
+    /**
+     * Returns a message for the log. A large one is stored as an internal key with a short life,
+     * whose name then replaces the text. The name is empty if no subscriber could hold the message.
+     */
+    public static Message of(
+        CommandContext context, ByteString channel, ByteString text, boolean isSharded) {
+      if (text.size() <= context.valueSizes().inlineBytes()) {
+        return new Message(channel, text, isSharded, /* isReference= */ false);
+      }
+      // Balancers before 0.7.0 skip a whole entry with references, so other jobs must not share it.
+      if (!context.limits().isLarge()) {
+        throw context.limits().exceeded("ERR a large message needs a transaction of its own");
+      }
+      ByteString name = ByteString.EMPTY;
+      if (text.size() <= Subscriber.MAX_UNREAD_BYTES) {
+        name = ByteString.copyFromUtf8("messages/" + Long.toHexString(context.newStamp()));
+        StoredString.put(context.internalKeys(), name, text, context.now() + 2 * TTL_MILLIS);
+      }
+      return new Message(channel, name, isSharded, /* isReference= */ true);
+    }
+  }
 
   private MessageLog() {}
 
@@ -73,12 +98,11 @@ public final class MessageLog {
    * @param maxValueBytes the size above which a value is split into chunks
    */
   public static List<Command> writes(List<Message> messages, int maxValueBytes) {
-    Map<ByteString, List<ByteString>> byHead = new LinkedHashMap<>();
+    Map<ByteString, List<Message>> byHead = new LinkedHashMap<>();
     byHead.put(HEAD, new ArrayList<>()); // comes first, to become the primary key if it is written
     for (Message message : messages) {
       ByteString head = message.isSharded ? shardedHead(message.channel) : HEAD;
-      Collections.addAll(
-          byHead.computeIfAbsent(head, _ -> new ArrayList<>()), message.channel, message.text);
+      byHead.computeIfAbsent(head, _ -> new ArrayList<>()).add(message);
     }
     List<Command> writes = new ArrayList<>(1);
     byHead.forEach((head, headMessages) -> {
@@ -94,9 +118,18 @@ public final class MessageLog {
    *
    * @param messages alternating channels and messages; not empty
    */
-  private static List<Command> writes(
-      ByteString head, List<ByteString> messages, int maxValueBytes) {
-    ByteString packed = PackedStrings.pack(messages);
+  private static List<Command> writes(ByteString head, List<Message> messages, int maxValueBytes) {
+    List<ByteString> strings = new ArrayList<>(2 * messages.size());
+    BitSet references = new BitSet(0);
+    for (Message message : messages) {
+      references.set(strings.size() / 2, message.isReference);
+      Collections.addAll(strings, message.channel, message.text);
+    }
+    // An odd string at the end has a bit for each message, which is set for a reference.
+    if (!references.isEmpty()) {
+      strings.add(ByteString.copyFrom(references.toByteArray()));
+    }
+    ByteString packed = PackedStrings.pack(strings);
     List<Command> writes = new ArrayList<>(1);
     for (int from = 0; from < packed.size(); from += maxValueBytes) {
       Put.Builder put =
@@ -115,7 +148,7 @@ public final class MessageLog {
    * @param revision the revision of the head key
    * @param messages alternating channels and messages
    */
-  record Entry(ByteString head, long revision, List<ByteString> messages) {}
+  record Entry(ByteString head, long revision, List<Message> messages, int bytes) {}
 
   /** Extracts the messages from watch events, which must cover complete Raft log entries. */
   static List<Entry> read(List<Event> events) {
@@ -128,7 +161,12 @@ public final class MessageLog {
           packed = packed.concat(events.get(i + n).getKv().getValue());
         }
         // In these events, the version field holds the key's revision.
-        entries.add(new Entry(head, events.get(i).getKv().getVersion(), unpack(packed)));
+        entries.add(
+            new Entry(
+                head,
+                events.get(i).getKv().getVersion(),
+                unpack(packed, !head.equals(HEAD)),
+                packed.size()));
       }
     }
     return entries;
@@ -142,10 +180,17 @@ public final class MessageLog {
    * Decodes a value, or returns an empty list if it is malformed. A client of another protocol may
    * have written arbitrary bytes to the key.
    */
-  private static List<ByteString> unpack(ByteString packed) {
+  private static List<Message> unpack(ByteString packed, boolean isSharded) {
     try {
-      List<ByteString> messages = PackedStrings.unpack(packed);
-      return messages.size() % 2 == 0 ? messages : List.of();
+      List<ByteString> strings = PackedStrings.unpack(packed);
+      BitSet references =
+          BitSet.valueOf(strings.size() % 2 == 0 ? new byte[0] : strings.getLast().toByteArray());
+      List<Message> messages = new ArrayList<>(strings.size() / 2);
+      for (int i = 0; i + 1 < strings.size(); i += 2) {
+        messages.add(
+            new Message(strings.get(i), strings.get(i + 1), isSharded, references.get(i / 2)));
+      }
+      return messages;
     } catch (IllegalArgumentException malformed) {
       return List.of();
     }

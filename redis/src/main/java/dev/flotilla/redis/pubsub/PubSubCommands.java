@@ -237,12 +237,8 @@ public final class PubSubCommands {
     if (arguments.get(1).size() > Topic.MAX_NAME_BYTES) {
       throw new LimitExceeded("ERR a channel exceeds the limit of 4 KiB");
     }
-    if (arguments.get(2).size() > context.maxValueBytes()) {
-      throw new LimitExceeded(
-          RedisLimit.VALUE_SIZE,
-          "ERR a message exceeds the limit of "
-              + context.maxValueBytes()
-              + " bytes (limits.value-bytes)");
+    if (arguments.get(2).size() > context.valueSizes().maxBytes()) {
+      throw new LimitExceeded(RedisLimit.VALUE_SIZE, context.valueSizes().tooLong("a message"));
     }
     return Reply.integer(context.publish(arguments.get(1), arguments.get(2), isSharded));
   }

@@ -159,6 +159,21 @@ final class Subscriptions implements Channels {
     return List.copyOf(all);
   }
 
+  /** Returns the subscribers whom a message to this channel reaches. */
+  Set<Subscriber> receiversOf(ByteString channel, boolean isSharded) {
+    Set<Subscriber> receivers = new LinkedHashSet<>();
+    SubscriberSet direct = (isSharded ? sharded : channels).get(channel);
+    if (direct != null) {
+      receivers.addAll(direct.subscribers);
+    }
+    for (SubscriberSet pattern : patterns.values()) {
+      if (!isSharded && pattern.matcher.test(channel)) {
+        receivers.addAll(pattern.subscribers);
+      }
+    }
+    return receivers;
+  }
+
   /**
    * Delivers a message to the subscribers of the channel and of all matching patterns.
    *

@@ -76,7 +76,7 @@ public final class JobGrowth {
     boolean storesValue() {
       return bytes > 0
           && after != null
-          && after.type() == KeyType.STRING
+          && after.type().isString()
           && !isLock(after)
           && (after.value().size() > MAX_LOCK_BYTES
               || !after.value().toStringUtf8().matches("\\d{1,19}"));
@@ -232,7 +232,7 @@ public final class JobGrowth {
 
   private static long lengthOf(@Nullable Item item) {
     try {
-      return item == null || item.type() == KeyType.STRING ? 0 : StoredCollection.sizeOf(item);
+      return item == null || item.type().isString() ? 0 : StoredCollection.sizeOf(item);
     } catch (CommandError unreadable) {
       return 0; // a job may replace a key that a later release has written
     }

@@ -72,7 +72,7 @@ public final class DumpCommands {
   }
 
   private static RdbLimits limits(CommandContext context) {
-    return new RdbLimits(context.maxValueBytes(), MAX_CONSUMER_GROUP_BYTES);
+    return new RdbLimits(context.valueSizes().maxBytes(), MAX_CONSUMER_GROUP_BYTES);
   }
 
   private static Reply dump(CommandContext context, List<ByteString> arguments) {
@@ -88,7 +88,10 @@ public final class DumpCommands {
     context.chargeWork(item.type() == KeyType.STRING ? 0 : StoredCollection.storedBytes(item));
     // Load all elements, and the header: a stream's metadata, such as its last ID.
     WholeValue whole = WholeValue.read(context, key, item);
-    if (context.limits().isLarge() && item.type() != KeyType.STRING) {
+    if (context.isDiscarded() && item.type() != KeyType.STRING) {
+      throw NotReadYet.INSTANCE;
+    }
+    if (context.limits().isLarge() && !item.type().isString()) {
       // A large command (one that exceeded the normal size limits and is rerun with higher ones)
       // must have enough memory left for the payload.
       context.limits().checkWriteSize(StoredCollection.storedBytes(item));
@@ -164,6 +167,11 @@ public final class DumpCommands {
     // Hash fields expire by the clock of the key's Raft group.
     RdbValueReader reader =
         new RdbValueReader(in, payload.version(), limits(context), context.clockOf(key));
+    boolean[] isCopied = {false};
+    in.beforeLargeAllocation(count -> {
+      isCopied[0] = true;
+      context.limits().checkWriteSize(count);
+    });
     int code = in.u8();
     List<Element> elements = new ArrayList<>();
     long[] size = {0};
@@ -171,6 +179,10 @@ public final class DumpCommands {
         reader.read(
             code,
             element -> {
+              if (Element.nameBytes(reader.typeOf(code), element) > context.maxValueBytes()) {
+                throw new CommandError(
+                    "ERR the value cannot be restored: a field or member is too long");
+              }
               if (code != RdbCodes.STRING) {
                 size[0] += element.bytes() + ELEMENT_OVERHEAD_BYTES;
                 context.chargeWork(element.bytes() + ELEMENT_WORK);
@@ -196,6 +208,12 @@ public final class DumpCommands {
 
     if ((value.isEmpty() && !value.hasExpiredFields()) || !in.isAtEnd()) {
       throw in.formatError(value.isEmpty() ? "it has no elements" : "more follows its end");
+    }
+    if (code == RdbCodes.STRING
+        && !isCopied[0]
+        && !context.inScript()
+        && elements.getFirst().bytes() > context.maxValueBytes()) {
+      context.limits().shareArgumentBytes(elements.getFirst().bytes());
     }
     return new WholeValue(reader.typeOf(code), elements, value.header());
   }

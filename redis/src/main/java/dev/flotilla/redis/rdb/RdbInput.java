@@ -7,6 +7,7 @@ import java.io.EOFException;
 import java.io.IOException;
 import java.io.InputStream;
 import java.util.Locale;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -16,6 +17,7 @@ import org.jspecify.annotations.Nullable;
 public final class RdbInput {
   private static final int FILE_BUFFER_BYTES = 64 << 10;
   private static final int STRING_BUFFER_BYTES = 8 << 10;
+  private static final int PIECE_BYTES = 4 << 20;
 
   /** A bound that exceeds any real string length, yet keeps sums of lengths from overflowing. */
   private static final long MAX_LENGTH = 1L << 48;
@@ -37,6 +39,11 @@ public final class RdbInput {
   private int end;
   private long bufferOffset;
   private long decompressionBudget = Long.MAX_VALUE;
+
+  /** The whole input if it is in memory, of which a large string is a slice. */
+  private @Nullable ByteString whole;
+
+  private LongConsumer beforeLargeAllocation = _ -> {};
   private long checksum;
   private int checksummedUpTo;
 
@@ -60,6 +67,7 @@ public final class RdbInput {
   static RdbInput of(ByteString bytes, long decompressionBudget) {
     RdbInput in = of(bytes, null);
     in.decompressionBudget = decompressionBudget;
+    in.whole = bytes;
     return in;
   }
 
@@ -195,16 +203,43 @@ public final class RdbInput {
 
   /** Reads {@code count} raw bytes, and returns at most the first {@code maxBytes + 1} of them. */
   ByteString bytes(long count, int maxBytes) {
-    byte[] kept = new byte[(int) Math.min(checkLength(count), maxBytes + 1L)];
-    for (int done = 0; done < kept.length; ) {
+    int keptBytes = (int) Math.min(checkLength(count), maxBytes + 1L);
+    if (keptBytes > PIECE_BYTES && whole != null) {
+      int from = (int) position();
+      skip(count);
+      return whole.substring(from, from + keptBytes);
+    }
+    if (keptBytes > PIECE_BYTES) {
+      outermost().beforeLargeAllocation.accept(keptBytes);
+    }
+    // Reading in pieces keeps a wrong length in a damaged file from filling the heap.
+    ByteString kept = ByteString.EMPTY;
+    while (kept.size() < keptBytes) {
+      kept = kept.concat(piece(Math.min(PIECE_BYTES, keptBytes - kept.size())));
+    }
+    skip(count - keptBytes);
+    return kept;
+  }
+
+  private ByteString piece(int length) {
+    byte[] piece = new byte[length];
+    for (int done = 0; done < length; ) {
       requireMore();
-      int step = Math.min(kept.length - done, end - next);
-      System.arraycopy(buffer, next, kept, done, step);
+      int step = Math.min(length - done, end - next);
+      System.arraycopy(buffer, next, piece, done, step);
       next += step;
       done += step;
     }
-    skip(count - kept.length);
-    return UnsafeByteOperations.unsafeWrap(kept);
+    return UnsafeByteOperations.unsafeWrap(piece);
+  }
+
+  private RdbInput outermost() {
+    return outer == null ? this : outer.outermost();
+  }
+
+  /** Sets the check that gets the size of a large string before the string is decoded. */
+  void beforeLargeAllocation(LongConsumer check) {
+    beforeLargeAllocation = check;
   }
 
   void skip(long count) {

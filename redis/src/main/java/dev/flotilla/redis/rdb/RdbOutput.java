@@ -90,6 +90,10 @@ public final class RdbOutput {
       chunks = chunks.concat(bytes);
       return this;
     }
+    if (bytes.size() > 2 * CHUNK_BYTES) {
+      // The buffer must not grow to the size of a large value.
+      return bytes(bytes.substring(0, bytes.size() / 2)).bytes(bytes.substring(bytes.size() / 2));
+    }
     ensureCapacity(bytes.size());
     bytes.copyTo(buffer, used);
     used += bytes.size();

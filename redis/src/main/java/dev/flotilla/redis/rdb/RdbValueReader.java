@@ -101,7 +101,7 @@ final class RdbValueReader {
     ElementSink out = new ElementSink(limits, receiver);
     CollectionHeader header = null;
     switch (typeOf(code)) {
-      case STRING -> out.add(new Element.Value(out.readString(in)));
+      case STRING, LARGE_STRING -> out.add(new Element.Value(out.readString(in)));
       case LIST, SET -> readListOrSet(code, out);
       case ZSET -> readSortedSet(code, out);
       case HASH -> readHash(code, out);

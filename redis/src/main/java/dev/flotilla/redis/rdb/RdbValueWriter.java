@@ -90,7 +90,7 @@ public final class RdbValueWriter implements AutoCloseable {
       return dialect == RdbDialect.REDIS ? RdbCodes.HASH_METADATA : RdbCodes.HASH_2;
     }
     return switch (type) {
-      case STRING -> RdbCodes.STRING;
+      case STRING, LARGE_STRING -> RdbCodes.STRING;
       case LIST -> RdbCodes.LIST;
       case SET -> RdbCodes.SET;
       case HASH -> RdbCodes.HASH;

@@ -7,9 +7,10 @@ package dev.flotilla.redis.resp;
  * @param maxBytes the maximum memory of a command, together with an open MULTI and the watched keys
  * @param maxKeys the maximum number of keys that one command may name, or that a connection may
  *     watch
+ * @param maxValueBytes the configured limit on a string, an element or a message
  */
-public record InputLimits(int maxBytes, int maxKeys) {
-  public static final InputLimits MINIMUM = new InputLimits(16 << 20, 1 << 17);
+public record InputLimits(int maxBytes, int maxKeys, int maxValueBytes) {
+  public static final InputLimits MINIMUM = new InputLimits(16 << 20, 1 << 17, 4 << 20);
 
   /** The suffix of the error message for every limit that grows with the heap. */
   public static final String RAISE_LIMIT_HINT =
@@ -25,7 +26,12 @@ public record InputLimits(int maxBytes, int maxKeys) {
   public static InputLimits forJobMemory(long memoryBytes) {
     return new InputLimits(
         Math.clamp(memoryBytes / 3 * 2, MINIMUM.maxBytes, 1 << 30),
-        Math.clamp(memoryBytes / KEY_BYTES, MINIMUM.maxKeys, 1 << 24));
+        Math.clamp(memoryBytes / KEY_BYTES, MINIMUM.maxKeys, 1 << 24),
+        MINIMUM.maxValueBytes);
+  }
+
+  public InputLimits withMaxValueBytes(int bytes) {
+    return new InputLimits(maxBytes, maxKeys, bytes);
   }
 
   /**

@@ -30,6 +30,16 @@ public final class RespDecoder {
   private static final List<String> PAYLOAD_COMMANDS =
       List.of("restore", "eval", "evalsha", "fcall", "eval_ro", "evalsha_ro", "fcall_ro");
 
+  /** The commands that may have a large value in any argument after their key or channel. */
+  private static final List<String> VALUE_COMMANDS =
+      List.of(
+          ("set setnx setex psetex getset append setrange delex delifeq hset hsetnx hmset hsetex lpush"
+                  + " rpush lpushx rpushx lset linsert lrem lpos xadd publish spublish")
+              .split(" "));
+
+  /** The size of the pieces of a large argument, which need no contiguous heap and no copying. */
+  private static final int PIECE_BYTES = 1 << 20;
+
   /** The memory overhead per argument. */
   static final int ARGUMENT_OVERHEAD_BYTES = 48;
 
@@ -85,6 +95,9 @@ public final class RespDecoder {
   private int partialBytes;
   private int bulkLength;
 
+  /** The full pieces of a large argument, which precede {@link #partial}. */
+  private ByteString pieces = ByteString.EMPTY;
+
   /** The input position that {@link #tryFastPath} has reached. */
   private int scanPosition;
 
@@ -130,7 +143,7 @@ public final class RespDecoder {
 
   /** Returns the memory used by the partially received command. */
   public int heapBytes() {
-    return argumentsHeapBytes + partial.length;
+    return argumentsHeapBytes + pieces.size() + partial.length;
   }
 
   /**
@@ -341,14 +354,8 @@ public final class RespDecoder {
   }
 
   private @Nullable Decoded checkSize(List<ByteString> received) {
-    if (bulkLength > MAX_ARGUMENT_BYTES
-        && (received.size() < 3
-            || PAYLOAD_COMMANDS.stream()
-                .noneMatch(name -> equalsIgnoreCase(received.getFirst(), name)))) {
-      String error =
-          "ERR a command may have at most "
-              + MAX_ARGUMENT_BYTES
-              + " bytes in one argument, and limits.value-bytes in a value";
+    String error = bulkLength > MAX_ARGUMENT_BYTES ? checkLongArgument(received) : null;
+    if (error != null) {
       return oversized(error, received, /* argumentTooLong= */ true);
     }
     // Reject the command only after its name and key have arrived, so that the balancer can show
@@ -363,15 +370,48 @@ public final class RespDecoder {
         : null;
   }
 
+  /** Returns the error for the next argument, or null if it may exceed the usual limit. */
+  private @Nullable String checkLongArgument(List<ByteString> received) {
+    int position = received.size();
+    if (position >= 3 && isOneOf(received.getFirst(), PAYLOAD_COMMANDS)) {
+      return null;
+    }
+    boolean isValue =
+        position >= 2
+            && (isOneOf(received.getFirst(), VALUE_COMMANDS)
+                || isOneOf(
+                    received.getFirst(),
+                    position % 2 == 0 ? List.of("mset", "msetnx") : List.of("msetex")));
+    if (!isValue) {
+      return "ERR an argument that is no value exceeds the fixed limit of "
+          + MAX_ARGUMENT_BYTES
+          + " bytes";
+    }
+    return bulkLength <= limits.maxValueBytes()
+        ? null
+        : "ERR a value exceeds the limit of %d bytes (limits.value-bytes); to raise it, change that setting in the cluster file"
+            .formatted(limits.maxValueBytes());
+  }
+
+  private static boolean isOneOf(ByteString command, List<String> names) {
+    return names.stream().anyMatch(name -> equalsIgnoreCase(command, name));
+  }
+
   private @Nullable Decoded readBulk(ByteBuffer in) {
-    int bytes = Math.min(in.remaining(), bulkLength - partialBytes);
+    boolean isLarge = arguments != null && bulkLength > MAX_ARGUMENT_BYTES;
+    int length = isLarge ? Math.min(PIECE_BYTES, bulkLength - pieces.size()) : bulkLength;
+    int bytes = Math.min(in.remaining(), length - partialBytes);
     if (arguments == null) {
       in.position(in.position() + bytes);
       partialBytes += bytes;
     } else {
-      append(in, bytes, bulkLength);
+      partial = isLarge && partialBytes == 0 && !pieces.isEmpty() ? new byte[length] : partial;
+      append(in, bytes, length);
     }
-    return partialBytes == bulkLength ? enter(State.BULK_CR) : null;
+    if (isLarge && partialBytes == length) {
+      pieces = pieces.concat(takePartial());
+    }
+    return pieces.size() + partialBytes == bulkLength ? enter(State.BULK_CR) : null;
   }
 
   private @Nullable Decoded endBulk() {
@@ -382,7 +422,8 @@ public final class RespDecoder {
       return enter(argumentsLeft > 0 ? State.BEFORE_BULK : State.BETWEEN_COMMANDS);
     }
     argumentsHeapBytes += bulkLength + ARGUMENT_OVERHEAD_BYTES;
-    command.add(takePartial());
+    command.add(pieces.concat(takePartial()));
+    pieces = ByteString.EMPTY;
     return argumentsLeft > 0 ? enter(State.BEFORE_BULK) : endCommand(command, argumentsHeapBytes);
   }
 
@@ -435,6 +476,8 @@ public final class RespDecoder {
     arguments = null;
     argumentsHeapBytes = 0;
     partial = NO_BYTES;
+    partialBytes += pieces.size(); // the rest of the argument is skipped
+    pieces = ByteString.EMPTY;
   }
 
   private Decoded oversized(String error, List<ByteString> received, boolean argumentTooLong) {

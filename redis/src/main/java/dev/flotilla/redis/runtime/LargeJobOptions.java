@@ -1,6 +1,7 @@
 package dev.flotilla.redis.runtime;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.redis.view.ValueSizes;
 import java.util.Map;
 import java.util.function.Supplier;
 
@@ -14,18 +15,24 @@ import java.util.function.Supplier;
  * @param recordsPerLogEntry the number of keys or pages per step, which is one Raft log entry
  * @param remainingQuota supplies the remaining bytes of each storage quota, by key prefix; may be
  *     called from any thread
+ * @param valueSizes the configured sizes of values, which the cluster may restrict
  */
 public record LargeJobOptions(
     int maxOrdinaryRecords,
     int recordsPerLogEntry,
-    Supplier<Map<ByteString, Long>> remainingQuota) {
+    Supplier<Map<ByteString, Long>> remainingQuota,
+    ValueSizes valueSizes) {
   public static final LargeJobOptions DEFAULT = new LargeJobOptions(Integer.MAX_VALUE, 400);
 
   public LargeJobOptions(int maxOrdinaryRecords, int recordsPerLogEntry) {
-    this(maxOrdinaryRecords, recordsPerLogEntry, Map::of);
+    this(maxOrdinaryRecords, recordsPerLogEntry, Map::of, ValueSizes.INLINE);
   }
 
   public LargeJobOptions withRemainingQuota(Supplier<Map<ByteString, Long>> remaining) {
-    return new LargeJobOptions(maxOrdinaryRecords, recordsPerLogEntry, remaining);
+    return new LargeJobOptions(maxOrdinaryRecords, recordsPerLogEntry, remaining, valueSizes);
+  }
+
+  public LargeJobOptions withValueSizes(ValueSizes sizes) {
+    return new LargeJobOptions(maxOrdinaryRecords, recordsPerLogEntry, remainingQuota, sizes);
   }
 }

@@ -21,7 +21,7 @@ import java.util.function.Supplier;
  * components from {@code lanes} onwards belong to the engine loop (the one event loop that owns the
  * state shared by all connections), so sessions reach them only by messages through {@code link}.
  *
- * @param maxValueBytes supplies the cluster's limit on the size of a value
+ * @param maxValueBytes supplies the size up to which a string is stored in one record
  * @param inputLimits the limits on the bytes and keys of one command or MULTI
  * @param events the metrics listener
  * @param environment the clocks, randomness and threads

@@ -2,8 +2,8 @@ package dev.flotilla.redis.sort;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.tree.LazyFieldExpiry;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
-import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisKeys;
@@ -59,9 +59,7 @@ final class SortPattern {
     ByteString key =
         text.substring(0, starIndex).concat(element).concat(text.substring(starIndex + 1, keyEnd));
     if (keyEnd == text.size()) {
-      Item item = context.get(key);
-      // knownType() throws if this release does not know the key's type.
-      return item != null && item.knownType() == KeyType.STRING ? item.value() : null;
+      return StoredString.valueOf(context, key, context.get(key));
     }
     // Counts the cost of the field lookup towards the limit on the work of one command, which is
     // measured in bytes.

@@ -16,12 +16,13 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyEvent;
-import dev.flotilla.redis.view.KeyType;
 import java.nio.ByteBuffer;
 import java.util.List;
+import java.util.function.Predicate;
 
 /**
  * The commands that treat a string as a bitmap. Bit 0 is the most significant bit of the first
@@ -33,6 +34,8 @@ public final class BitCommands {
 
   /** The offset of the last bit in the largest string that Redis allows. */
   private static final long MAX_OFFSET = (1L << 32) - 1;
+
+  private static final long FIRST_WINDOW_BITS = 8 * (16 << 10);
 
   private BitCommands() {}
 
@@ -107,46 +110,51 @@ public final class BitCommands {
   }
 
   /**
-   * Returns the string with the {@code width} bits at {@code offset} replaced by the low bits of
-   * {@code number}. The bits must be within the string.
+   * Replaces the {@code width} bits at {@code offset} by the low bits of {@code number}. The bits
+   * must be within the string.
    */
-  static ByteString withBits(ByteString value, long offset, int width, long number) {
+  static void writeBits(StoredString string, long offset, int width, long number) {
     int first = (int) (offset >> 3);
-    byte[] bytes = value.substring(first, (int) ((offset + width - 1) >> 3) + 1).toByteArray();
+    byte[] bytes = string.read(first, (offset + width + 7) >> 3).toByteArray();
     for (int i = 0; i < width; i++) {
       int index = (int) ((offset + i) >> 3) - first;
       boolean set = ((number >> (width - 1 - i)) & 1) != 0;
       bytes[index] =
           (byte) (set ? bytes[index] | mask(offset + i) : bytes[index] & ~mask(offset + i));
     }
-    return Strings.overwrite(value, first, UnsafeByteOperations.unsafeWrap(bytes));
+    string.write(first, UnsafeByteOperations.unsafeWrap(bytes));
   }
 
   private static int mask(long offset) {
     return 0x80 >> (int) (offset & 7);
   }
 
+  private static boolean bit(StoredString string, long offset) {
+    return bit(string.read(offset >> 3, (offset >> 3) + 1), offset & 7);
+  }
+
   private static Reply getbit(CommandContext context, List<ByteString> arguments) {
     long offset = offset(arguments.get(2), 1);
-    return Reply.flag(bit(Strings.getOrEmpty(context, arguments.get(1)), offset));
+    return Reply.flag(bit(StoredString.open(context, arguments.get(1)), offset));
   }
 
   private static Reply setbit(CommandContext context, List<ByteString> arguments) {
     long offset = offset(arguments.get(2), 1);
     boolean set =
         Arguments.integer(arguments.get(3), 0, 1, "ERR bit is not an integer or out of range") == 1;
-    ByteString old = Strings.getOrEmpty(context, arguments.get(1));
-    boolean wasSet = bit(old, offset);
-    if (set != wasSet || offset >= old.size() * 8L) {
-      ByteString value = Strings.padWithZeros(context, old, offset >> 3, 1);
-      context.update(arguments.get(1), KeyType.STRING, withBits(value, offset, 1, set ? 1 : 0));
+    StoredString string = StoredString.open(context, arguments.get(1));
+    boolean wasSet = bit(string, offset);
+    if (set != wasSet || offset >= string.size() * 8L) {
+      string.pad(offset >> 3, 1);
+      writeBits(string, offset, 1, set ? 1 : 0);
+      string.save();
     }
     return Reply.flag(wasSet);
   }
 
   private static Reply bitcount(CommandContext context, List<ByteString> arguments) {
-    ByteString value = Strings.get(context, arguments.get(1));
-    if (value == null) {
+    StoredString value = StoredString.open(context, arguments.get(1));
+    if (!value.exists()) {
       return Reply.ZERO;
     }
     Options range = new Options(arguments, 2);
@@ -158,20 +166,15 @@ public final class BitCommands {
     if (start < 0 && start > end) {
       return Reply.ZERO;
     }
-    Span span = Span.of(value, start, end, unit(range));
-    long count = 0;
-    for (long at = span.from; at < span.to; ) {
-      if (span.hasWholeByteAt(at) && at + Long.SIZE <= span.to) {
-        count += Long.bitCount(span.bytes.getLong(span.indexOf(at)));
-        at += Long.SIZE;
-      } else if (span.hasWholeByteAt(at)) {
-        count += Integer.bitCount(span.byteAt(at) & 0xff);
-        at += 8;
-      } else {
-        count += span.bit(at++) ? 1 : 0;
-      }
-    }
-    return Reply.integer(count);
+    Range bits = Range.of(value.size(), start, end, unit(range));
+    long[] count = {0};
+    bits.scan(
+        value,
+        span -> {
+          count[0] += span.count();
+          return true;
+        });
+    return Reply.integer(count[0]);
   }
 
   private static Reply bitpos(CommandContext context, List<ByteString> arguments) {
@@ -180,8 +183,8 @@ public final class BitCommands {
       throw new CommandError("ERR The bit argument must be 1 or 0.");
     }
     boolean set = wanted == 1;
-    ByteString value = Strings.get(context, arguments.get(1));
-    if (value == null) {
+    StoredString value = StoredString.open(context, arguments.get(1));
+    if (!value.exists()) {
       return Reply.integer(set ? -1 : 0);
     }
     Options range = new Options(arguments, 3);
@@ -192,18 +195,17 @@ public final class BitCommands {
     // Redis validates the unit before it parses the end index.
     ByteString end = range.hasNext() ? range.next() : null;
     int unit = unit(range);
-    Span span = Span.of(value, start, end == null ? -1 : Arguments.integer(end), unit);
-    for (long at = span.from; at < span.to; ) {
-      if (span.hasWholeByteAt(at) && span.byteAt(at) == (set ? 0 : -1)) {
-        at += 8;
-      } else if (span.bit(at) == set) {
-        return Reply.integer(at);
-      } else {
-        at++;
+    Range bits = Range.of(value.size(), start, end == null ? -1 : Arguments.integer(end), unit);
+    // The window grows, so that a large string is read only about as far as the bit.
+    long window = FIRST_WINDOW_BITS;
+    for (long at = bits.from; at < bits.to && !value.hasMissingPages(); at += window, window *= 4) {
+      long found = new Range(at, Math.min(bits.to, at + window)).find(value, set);
+      if (found >= 0) {
+        return Reply.integer(found);
       }
     }
     // Without an end index, the string is treated as padded with zeros.
-    return Reply.integer(set || end != null || span.from >= span.to ? -1 : span.to);
+    return Reply.integer(set || end != null || bits.from >= bits.to ? -1 : bits.to);
   }
 
   private static int unit(Options range) {
@@ -214,20 +216,74 @@ public final class BitCommands {
     };
   }
 
-  /**
-   * The bits from {@code from} (inclusive) to {@code to} (exclusive), and the bytes that contain
-   * them.
-   */
+  /** The bits from {@code from} (inclusive) to {@code to} (exclusive). */
+  private record Range(long from, long to) {
+    static Range of(int stringBytes, long start, long end, int unit) {
+      long length = stringBytes * 8L / unit;
+      long first = Math.min(StringCommands.resolveIndex(start, length), length);
+      long last = Math.min(StringCommands.resolveIndex(end, length), length - 1);
+      return new Range(first * unit, (last + 1) * unit);
+    }
+
+    /** Visits the stored pieces of the range, between which all bits are clear. */
+    void scan(StoredString string, Predicate<Span> visitor) {
+      if (from < to) {
+        string.scan(
+            from >> 3,
+            (to + 7) >> 3,
+            (offset, bytes) ->
+                visitor.test(
+                    new Span(
+                        Math.max(from, offset * 8L),
+                        Math.min(to, (offset + bytes.size()) * 8L),
+                        bytes.asReadOnlyByteBuffer().slice())));
+      }
+    }
+
+    /** Returns the offset of the first bit with this value, or -1. */
+    long find(StoredString string, boolean set) {
+      long[] next = {from};
+      long[] found = {-1};
+      scan(
+          string,
+          span -> {
+            found[0] = !set && span.from > next[0] ? next[0] : span.find(set);
+            next[0] = span.to;
+            return found[0] < 0;
+          });
+      return found[0] < 0 && !set && next[0] < to ? next[0] : found[0];
+    }
+  }
+
+  /** A range of bits, and the bytes that contain them. */
   private record Span(long from, long to, ByteBuffer bytes) {
-    static Span of(ByteString value, long start, long end, int unit) {
-      long length = value.size() * 8L / unit;
-      long first = Math.min(Strings.resolveIndex(start, length), length);
-      long last = Math.min(Strings.resolveIndex(end, length), length - 1);
-      long from = first * unit;
-      long to = (last + 1) * unit;
-      ByteString bytes =
-          from < to ? value.substring((int) (from >> 3), (int) ((to + 7) >> 3)) : ByteString.EMPTY;
-      return new Span(from, to, bytes.asReadOnlyByteBuffer().slice());
+    long count() {
+      long count = 0;
+      for (long at = from; at < to; ) {
+        if (hasWholeByteAt(at) && at + Long.SIZE <= to) {
+          count += Long.bitCount(bytes.getLong(indexOf(at)));
+          at += Long.SIZE;
+        } else if (hasWholeByteAt(at)) {
+          count += Integer.bitCount(byteAt(at) & 0xff);
+          at += 8;
+        } else {
+          count += bit(at++) ? 1 : 0;
+        }
+      }
+      return count;
+    }
+
+    long find(boolean set) {
+      for (long at = from; at < to; ) {
+        if (hasWholeByteAt(at) && byteAt(at) == (set ? 0 : -1)) {
+          at += 8;
+        } else if (bit(at) == set) {
+          return at;
+        } else {
+          at++;
+        }
+      }
+      return -1;
     }
 
     int indexOf(long offset) {

@@ -5,9 +5,9 @@ import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
-import dev.flotilla.redis.view.KeyType;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.OptionalLong;
@@ -48,10 +48,11 @@ final class BitFields {
       return signed ? top >> (64 - width) : top >>> (64 - width);
     }
 
-    long read(ByteString value) {
+    long read(StoredString string) {
+      ByteString value = string.read(offset >> 3, (offset + width + 7) >> 3);
       long bits = 0;
       for (int i = 0; i < width; i++) {
-        bits = (bits << 1) | (BitCommands.bit(value, offset + i) ? 1 : 0);
+        bits = (bits << 1) | (BitCommands.bit(value, (offset & 7) + i) ? 1 : 0);
       }
       return wrap(bits);
     }
@@ -72,10 +73,11 @@ final class BitFields {
     if (readOnly && lastWritten >= 0) {
       throw new CommandError("ERR BITFIELD_RO only supports the GET subcommand");
     }
-    ByteString old = Strings.getOrEmpty(context, arguments.get(1));
-    ByteString value =
-        lastWritten < 0 ? old : Strings.padWithZeros(context, old, lastWritten >> 3, 1);
-    boolean changed = value.size() > old.size();
+    StoredString value = StoredString.open(context, arguments.get(1));
+    boolean changed = lastWritten >= value.size() * 8L;
+    if (changed) {
+      value.pad(lastWritten >> 3, 1);
+    }
     List<Reply> replies = new ArrayList<>(steps.size());
     for (Step step : steps) {
       long before = step.field.read(value);
@@ -83,7 +85,7 @@ final class BitFields {
           step.action == Action.GET ? OptionalLong.of(before) : result(step, before);
       long after = result.orElse(before);
       if (after != before) {
-        value = BitCommands.withBits(value, step.field.offset, step.field.width, after);
+        BitCommands.writeBits(value, step.field.offset, step.field.width, after);
         changed = true;
       }
       replies.add(
@@ -92,7 +94,7 @@ final class BitFields {
               : Reply.integer(step.action == Action.SET ? before : after));
     }
     if (changed) {
-      context.update(arguments.get(1), KeyType.STRING, value);
+      value.save();
     }
     return Reply.array(replies);
   }

@@ -13,10 +13,11 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.KeyEvent;
-import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.NotReadYet;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
@@ -34,6 +35,8 @@ public final class BitOperations {
     XOR,
     NOT
   }
+
+  private static final int WINDOW_BYTES = 4 << 20;
 
   private BitOperations() {}
 
@@ -66,10 +69,10 @@ public final class BitOperations {
     // cancels out.
     Map<ByteString, Boolean> hasOddCount = new LinkedHashMap<>();
     options.rest().forEach(key -> hasOddCount.merge(key, true, Boolean::logicalXor));
-    List<ByteString> sources = new ArrayList<>();
+    List<StoredString> sources = new ArrayList<>();
     int length = 0;
     for (Map.Entry<ByteString, Boolean> key : hasOddCount.entrySet()) {
-      ByteString source = Strings.getOrEmpty(context, key.getKey());
+      StoredString source = StoredString.open(context, key.getKey());
       length = Math.max(length, source.size());
       if (key.getValue() || operation != Operation.XOR) {
         sources.add(source);
@@ -78,31 +81,71 @@ public final class BitOperations {
     if (length == 0) {
       context.delete(destination);
     } else {
-      ByteString result = UnsafeByteOperations.unsafeWrap(combine(operation, sources, length));
-      // The expiry time 0 means that the key does not expire.
-      context.put(destination, KeyType.STRING, result, 0);
+      StoredString.put(context, destination, combine(context, operation, sources, length), 0);
     }
     return Reply.integer(length);
   }
 
-  private static byte[] combine(Operation operation, List<ByteString> sources, int length) {
+  /** Combines the sources window by window, so that only the result has to fit the memory. */
+  private static ByteString combine(
+      CommandContext context, Operation operation, List<StoredString> sources, int length) {
+    context.limits().expectValueBytes(length, /* isWrite= */ true);
+    byte[] zeros = new byte[Math.min(length, WINDOW_BYTES)];
+    List<ByteString> windows = new ArrayList<>();
+    long heldBytes = 0;
+    for (int from = 0; from < length; from += WINDOW_BYTES) {
+      byte[] window = combine(operation, sources, from, Math.min(WINDOW_BYTES, length - from));
+      if (length > WINDOW_BYTES && Arrays.equals(window, zeros)) {
+        windows.add(StoredString.zeros(window.length));
+      } else {
+        heldBytes += window.length;
+        context.limits().chargePageMemory(window.length);
+        windows.add(UnsafeByteOperations.unsafeWrap(window));
+      }
+    }
+    if (sources.stream().anyMatch(StoredString::hasMissingPages)) {
+      throw NotReadYet.INSTANCE;
+    }
+    context.limits().chargePageMemory(-heldBytes); // the write counts them again
+    return ByteString.copyFrom(windows);
+  }
+
+  private static byte[] combine(
+      Operation operation, List<StoredString> sources, int from, int length) {
     byte[] result = new byte[length];
     if (operation == Operation.AND || operation == Operation.NOT) {
-      int shortest = sources.stream().mapToInt(ByteString::size).min().orElseThrow();
-      Arrays.fill(result, 0, shortest, (byte) -1);
+      Arrays.fill(result, (byte) -1);
     }
-    for (ByteString source : sources) {
-      byte[] bytes = source.toByteArray();
-      for (int i = 0; i < bytes.length; i++) {
-        result[i] =
-            (byte)
-                switch (operation) {
-                  case AND -> result[i] & bytes[i];
-                  case OR -> result[i] | bytes[i];
-                  case XOR, NOT -> result[i] ^ bytes[i];
-                };
+    for (StoredString source : sources) {
+      int[] end = {0};
+      source.scan(
+          from,
+          (long) from + length,
+          (offset, piece) -> {
+            int start = offset - from;
+            if (operation == Operation.AND) {
+              Arrays.fill(result, end[0], start, (byte) 0);
+            }
+            end[0] = start + piece.size();
+            apply(operation, result, start, piece.toByteArray());
+            return true;
+          });
+      if (operation == Operation.AND) {
+        Arrays.fill(result, end[0], length, (byte) 0);
       }
     }
     return result;
+  }
+
+  private static void apply(Operation operation, byte[] result, int start, byte[] bytes) {
+    for (int i = 0; i < bytes.length; i++) {
+      result[start + i] =
+          (byte)
+              switch (operation) {
+                case AND -> result[start + i] & bytes[i];
+                case OR -> result[start + i] | bytes[i];
+                case XOR, NOT -> result[start + i] ^ bytes[i];
+              };
+    }
   }
 }

@@ -10,14 +10,15 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
-import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 
 /**
  * The LCS (longest common subsequence) command, using the bit-parallel algorithm of Crochemore,
@@ -47,6 +48,13 @@ public final class CommonSubsequence {
           RedisLimit.OTHER,
           "ERR Insufficient memory, the product of the lengths for LCS may be at most "
               + MAX_CELLS);
+    }
+    if (first.size() + second.size() > 2L * context.maxValueBytes()) {
+      // The copies, the table, and a bit mask for each byte value of the first string.
+      context
+          .limits()
+          .checkWriteSize(
+              first.size() * 9L + second.size() * (8L + 2L * Math.min(first.size(), 256)) / 8);
     }
     this.first = first.toByteArray();
     this.second = second.toByteArray();
@@ -105,10 +113,10 @@ public final class CommonSubsequence {
   private static ByteString string(CommandContext context, ByteString key) {
     Item item = context.get(key);
     // knownType() throws if this release does not know the key's type.
-    if (item != null && item.knownType() != KeyType.STRING) {
+    if (item != null && !item.knownType().isString()) {
       throw new CommandError("ERR The specified keys must contain string values");
     }
-    return item == null ? ByteString.EMPTY : item.value();
+    return Objects.requireNonNullElse(StoredString.valueOf(context, key, item), ByteString.EMPTY);
   }
 
   private static ByteString text(ByteString first, List<Match> matches) {

@@ -14,12 +14,12 @@ import dev.flotilla.redis.command.Errors;
 import dev.flotilla.redis.command.KeyPositions;
 import dev.flotilla.redis.command.Options;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.ItemSummary;
 import dev.flotilla.redis.view.KeyEvent;
-import dev.flotilla.redis.view.KeyType;
 import java.util.List;
 
 /**
@@ -87,7 +87,7 @@ public final class ConditionalWrites {
       return Reply.ZERO;
     }
     // knownType() throws if this release does not know the key's type.
-    if (item.knownType() != KeyType.STRING) {
+    if (!item.knownType().isString()) {
       throw new CommandError("ERR Key should be of string type if conditions are specified");
     }
     ValueComparison comparison =
@@ -95,16 +95,19 @@ public final class ConditionalWrites {
     if (comparison == null) {
       throw new CommandError("ERR Invalid condition. Use IFEQ, IFNE, IFDEQ, or IFDNE");
     }
-    return Reply.flag(comparison.isMet(item.value(), arguments.get(3)) && context.delete(key));
+    return Reply.flag(
+        comparison.isMet(StoredString.valueOf(context, key, item), arguments.get(3))
+            && context.delete(key));
   }
 
   private static Reply delifeq(CommandContext context, List<ByteString> arguments) {
     ByteString key = arguments.get(1);
-    return Reply.flag(arguments.get(2).equals(Strings.get(context, key)) && context.delete(key));
+    return Reply.flag(
+        arguments.get(2).equals(StoredString.get(context, key)) && context.delete(key));
   }
 
   private static Reply digest(CommandContext context, List<ByteString> arguments) {
-    ByteString value = Strings.get(context, arguments.get(1));
+    ByteString value = StoredString.get(context, arguments.get(1));
     return value == null ? Reply.NULL : Reply.bulk(ValueComparison.digest(value));
   }
 
@@ -131,9 +134,9 @@ public final class ConditionalWrites {
     for (int i = 0; i < pairs.size(); i += 2) {
       ByteString key = pairs.get(i);
       ItemSummary existing = options.expiry == SetOptions.Expiry.KEEPTTL ? context.peek(key) : null;
-      context.put(
+      StoredString.put(
+          context,
           key,
-          KeyType.STRING,
           pairs.get(i + 1),
           existing == null ? expiresAt : existing.expiresAtMillis());
       if (expiresAt != 0) {

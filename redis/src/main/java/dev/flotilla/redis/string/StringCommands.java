@@ -23,6 +23,7 @@ import dev.flotilla.redis.string.SetOptions.Condition;
 import dev.flotilla.redis.string.SetOptions.Expiry;
 import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.LongDouble;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.redis.view.CommandError;
 import dev.flotilla.redis.view.Item;
@@ -38,6 +39,9 @@ public final class StringCommands {
       "EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT unix-time-milliseconds";
   private static final KeyPositions KEY_VALUE_PAIRS =
       new KeyPositions.Range(/* first= */ 1, /* last= */ -1, /* step= */ 2);
+
+  /** A length that no valid number has, so that a longer string need not be read to its end. */
+  private static final int MAX_NUMBER_BYTES = 8 << 10;
 
   private StringCommands() {}
 
@@ -259,7 +263,7 @@ public final class StringCommands {
   }
 
   private static Reply get(CommandContext context, List<ByteString> arguments) {
-    return Reply.bulk(Strings.get(context, arguments.get(1)));
+    return Reply.bulk(StoredString.get(context, arguments.get(1)));
   }
 
   private static Reply set(CommandContext context, List<ByteString> arguments) {
@@ -281,27 +285,27 @@ public final class StringCommands {
       ItemSummary old = context.peek(key);
       if (options.forbidsWrite(old)
           || (options.comparison != null
-              && !options.comparison.isMet(Strings.get(context, key), options.operand))) {
+              && !options.comparison.isMet(StoredString.get(context, key), options.operand))) {
         return options.returnsOld ? reply : Reply.NULL;
       }
       if (old != null && options.expiry == Expiry.KEEPTTL) {
         expiresAt = old.expiresAtMillis();
       }
     }
-    context.put(key, KeyType.STRING, arguments.get(2), expiresAt);
+    StoredString.put(context, key, arguments.get(2), expiresAt);
     return reply;
   }
 
   private static Reply setWithTtl(
       CommandContext context, List<ByteString> arguments, Expiry unit, String command) {
     long expiresAt = unit.expiresAtMillis(context, arguments.get(2), command);
-    context.put(arguments.get(1), KeyType.STRING, arguments.get(3), expiresAt);
+    StoredString.put(context, arguments.get(1), arguments.get(3), expiresAt);
     return Reply.OK;
   }
 
   private static Reply getset(CommandContext context, List<ByteString> arguments) {
     Reply old = get(context, arguments);
-    context.put(arguments.get(1), KeyType.STRING, arguments.get(2), 0);
+    StoredString.put(context, arguments.get(1), arguments.get(2), 0);
     return old;
   }
 
@@ -314,27 +318,26 @@ public final class StringCommands {
   private static Reply getex(CommandContext context, List<ByteString> arguments) {
     ByteString key = arguments.get(1);
     SetOptions options = SetOptions.ofGetex(arguments);
-    Item item = context.get(key, KeyType.STRING);
+    Item item = context.get(key);
     if (item == null) {
       return Reply.NULL;
+    }
+    ByteString value = StoredString.valueOf(context, key, item);
+    if (value == null) {
+      throw CommandError.wrongType();
     }
     if (options.expiryArgument != null) {
       context.expire(key, options.expiry.expiresAtMillis(context, options.expiryArgument, "getex"));
     } else if (options.expiry == Expiry.PERSIST && item.expiresAtMillis() != 0) {
       context.expire(key, 0);
     }
-    return Reply.bulk(item.value());
+    return Reply.bulk(value);
   }
 
   private static Reply mget(CommandContext context, List<ByteString> arguments) {
     List<Reply> values = new ArrayList<>(arguments.size() - 1);
     for (ByteString key : new Options(arguments, 1).rest()) {
-      // knownType() fails the command if the key has a type that only a later release knows.
-      Item item = context.get(key);
-      values.add(
-          item != null && item.knownType() == KeyType.STRING
-              ? Reply.bulk(item.value())
-              : Reply.NULL);
+      values.add(Reply.bulk(StoredString.valueOf(context, key, context.get(key))));
     }
     return Reply.array(values);
   }
@@ -346,7 +349,7 @@ public final class StringCommands {
     Options pairs = new Options(arguments, 1);
     while (pairs.hasNext()) {
       ByteString key = pairs.next();
-      context.put(key, KeyType.STRING, pairs.next(), 0);
+      StoredString.put(context, key, pairs.next(), 0);
       context.notifyKeyEvent(key, KeyEvent.SET); // a repeated key is reported each time
     }
     return Reply.OK;
@@ -379,40 +382,42 @@ public final class StringCommands {
   }
 
   private static Reply incrementBy(CommandContext context, ByteString key, long increment) {
-    ByteString text = Strings.get(context, key);
-    long old = text == null ? 0 : Arguments.integer(text);
+    StoredString string = StoredString.open(context, key);
+    long old = string.exists() ? Arguments.integer(string.read(0, MAX_NUMBER_BYTES)) : 0;
     long sum = old + increment;
     if ((sum < old) != (increment < 0)) {
       throw new CommandError(Errors.OVERFLOW);
     }
-    // Unlike put, update keeps the key's expiry.
-    context.update(key, KeyType.STRING, Integers.format(sum));
+    string.replace(Integers.format(sum));
     return Reply.integer(sum);
   }
 
   private static Reply incrbyfloat(CommandContext context, List<ByteString> arguments) {
-    ByteString text = Strings.get(context, arguments.get(1));
+    StoredString string = StoredString.open(context, arguments.get(1));
     LongDouble old =
-        text == null ? LongDouble.ZERO : Arguments.longDouble(text, Errors.NOT_A_FLOAT);
+        string.exists()
+            ? Arguments.longDouble(string.read(0, MAX_NUMBER_BYTES), Errors.NOT_A_FLOAT)
+            : LongDouble.ZERO;
     LongDouble sum = old.plus(Arguments.longDouble(arguments.get(2), Errors.NOT_A_FLOAT));
     if (sum.isInfinite()) {
       throw new CommandError(Errors.NOT_FINITE);
     }
     ByteString result = sum.format();
-    context.update(arguments.get(1), KeyType.STRING, result);
+    string.replace(result);
     return Reply.bulk(result);
   }
 
   private static Reply append(CommandContext context, List<ByteString> arguments) {
-    ByteString value = Strings.getOrEmpty(context, arguments.get(1)).concat(arguments.get(2));
-    context.update(arguments.get(1), KeyType.STRING, value);
-    return Reply.integer(value.size());
+    StoredString string = StoredString.open(context, arguments.get(1));
+    string.append(arguments.get(2));
+    string.save();
+    return Reply.integer(string.size());
   }
 
   private static Reply strlen(CommandContext context, List<ByteString> arguments) {
     ItemSummary item = context.peek(arguments.get(1));
-    if (item != null && item.type().requireKnown() != KeyType.STRING) {
-      throw CommandError.wrongType();
+    if (item != null && item.type() != KeyType.STRING) {
+      return Reply.integer(StoredString.open(context, arguments.get(1)).size());
     }
     return Reply.integer(item == null ? 0 : item.valueBytes());
   }
@@ -420,13 +425,13 @@ public final class StringCommands {
   private static Reply getrange(CommandContext context, List<ByteString> arguments) {
     long start = Arguments.integer(arguments.get(2));
     long end = Arguments.integer(arguments.get(3));
-    ByteString value = Strings.getOrEmpty(context, arguments.get(1));
-    long first = Strings.resolveIndex(start, value.size());
-    long last = Math.min(Strings.resolveIndex(end, value.size()), value.size() - 1L);
+    StoredString value = StoredString.open(context, arguments.get(1));
+    long first = resolveIndex(start, value.size());
+    long last = Math.min(resolveIndex(end, value.size()), value.size() - 1L);
     if (first > last || (start < 0 && start > end)) {
       return Reply.EMPTY_BULK;
     }
-    return Reply.bulk(value.substring((int) first, (int) last + 1));
+    return Reply.bulk(value.read(first, last + 1));
   }
 
   private static Reply setrange(CommandContext context, List<ByteString> arguments) {
@@ -434,14 +439,18 @@ public final class StringCommands {
     if (offset < 0) {
       throw new CommandError("ERR offset is out of range");
     }
-    ByteString old = Strings.getOrEmpty(context, arguments.get(1));
+    StoredString string = StoredString.open(context, arguments.get(1));
     ByteString replacement = arguments.get(3);
-    if (replacement.isEmpty()) {
-      return Reply.integer(old.size());
+    if (!replacement.isEmpty()) {
+      string.pad(offset, replacement.size());
+      string.write((int) offset, replacement);
+      string.save();
     }
-    ByteString value = Strings.padWithZeros(context, old, offset, replacement.size());
-    context.update(
-        arguments.get(1), KeyType.STRING, Strings.overwrite(value, (int) offset, replacement));
-    return Reply.integer(value.size());
+    return Reply.integer(string.size());
+  }
+
+  /** Resolves a range index. A negative index counts from the end, and is clamped to 0. */
+  static long resolveIndex(long index, long length) {
+    return index < 0 ? Math.max(0, length + index) : index;
   }
 }

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.string;
 
+import com.dynatrace.hash4j.hashing.HashStream64;
 import com.dynatrace.hash4j.hashing.Hashing;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.command.Arguments;
@@ -20,10 +21,16 @@ enum ValueComparison {
   static final String SYNTAX = "IFEQ value | IFNE value | IFDEQ digest | IFDNE digest";
 
   private static final int DIGEST_DIGITS = 16;
+  private static final int PIECE_BYTES = 64 << 10;
 
   /** Returns the XXH3 hash of a string in hexadecimal, which clients also compute themselves. */
   static String digest(ByteString value) {
-    return HexFormat.of().toHexDigits(Hashing.xxh3_64().hashBytesToLong(value.toByteArray()));
+    // A large string is hashed in pieces, because a copy of it might not fit the heap.
+    HashStream64 hash = Hashing.xxh3_64().hashStream();
+    for (int at = 0; at < value.size(); at += PIECE_BYTES) {
+      hash.putBytes(value.substring(at, Math.min(value.size(), at + PIECE_BYTES)).toByteArray());
+    }
+    return HexFormat.of().toHexDigits(hash.getAsLong());
   }
 
   /**

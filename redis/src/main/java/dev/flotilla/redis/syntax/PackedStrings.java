@@ -14,10 +14,27 @@ import java.util.List;
  * persisted.
  */
 public final class PackedStrings {
+  /** The size above which a string is shared instead of copied. */
+  private static final int MAX_COPIED_BYTES = 4 << 20;
+
   private PackedStrings() {}
 
   public static ByteString pack(List<ByteString> strings) {
-    int size = 0;
+    ByteString packed = ByteString.EMPTY;
+    int from = 0;
+    for (int i = 0; i < strings.size(); i++) {
+      ByteString string = strings.get(i);
+      if (string.size() > MAX_COPIED_BYTES) {
+        packed = packed.concat(copy(strings.subList(from, i), string.size())).concat(string);
+        from = i + 1;
+      }
+    }
+    return packed.concat(copy(from == 0 ? strings : strings.subList(from, strings.size()), 0));
+  }
+
+  /** Packs strings into one array, followed by the length of the next one unless that is 0. */
+  private static ByteString copy(List<ByteString> strings, int nextLength) {
+    int size = nextLength == 0 ? 0 : CodedOutputStream.computeUInt32SizeNoTag(nextLength);
     for (ByteString string : strings) {
       size += CodedOutputStream.computeBytesSizeNoTag(string);
     }
@@ -26,6 +43,9 @@ public final class PackedStrings {
     try {
       for (ByteString string : strings) {
         out.writeBytesNoTag(string);
+      }
+      if (nextLength != 0) {
+        out.writeUInt32NoTag(nextLength);
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
@@ -43,7 +63,13 @@ public final class PackedStrings {
     CodedInputStream in = packed.newCodedInput();
     try {
       while (!in.isAtEnd()) {
-        strings.add(in.readBytes());
+        if (packed.size() <= MAX_COPIED_BYTES) {
+          strings.add(in.readBytes());
+        } else {
+          int length = in.readRawVarint32();
+          in.skipRawBytes(length);
+          strings.add(packed.substring(in.getTotalBytesRead() - length, in.getTotalBytesRead()));
+        }
       }
     } catch (IOException e) {
       throw new IllegalArgumentException("a length does not fit the packed strings", e);

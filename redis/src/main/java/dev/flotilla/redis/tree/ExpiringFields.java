@@ -88,7 +88,7 @@ final class ExpiringFields {
   boolean put(HashField field) {
     byte[] name = field.name().toByteArray();
     TreePath path = byName.find(name);
-    HashField old = path.read(this::field);
+    HashField old = path.read(this::fieldWithoutValue);
     byte[] key = key(field.expiresAtMillis(), field.name());
     byName.put(path, name, field.value().concat(ByteString.copyFrom(key, 0, Long.BYTES)));
     if (old != null && old.expiresAtMillis() == field.expiresAtMillis()) {
@@ -101,7 +101,7 @@ final class ExpiringFields {
   /** Removes a field even if it has expired, and returns whether it was live. */
   boolean remove(ByteString name) {
     TreePath path = byName.find(name.toByteArray());
-    HashField old = path.read(this::field);
+    HashField old = path.read(this::fieldWithoutValue);
     byName.remove(path);
     return old != null && removeDeadline(old);
   }
@@ -237,11 +237,33 @@ final class ExpiringFields {
   }
 
   private HashField field(Page leaf, int index) {
-    ByteString value = leaf.value(index);
+    if (leaf.isReference(index) && !isLive(fieldWithoutValue(leaf, index))) {
+      return fieldWithoutValue(leaf, index);
+    }
+    ByteString value = store.value(leaf, index);
     return new HashField(
         leaf.key(index),
         value.substring(0, value.size() - Long.BYTES),
         decodeDeadline(leaf.trailingLongOfValue(index)));
+  }
+
+  private HashField fieldWithoutValue(Page leaf, int index) {
+    return new HashField(
+        leaf.key(index), ByteString.EMPTY, decodeDeadline(leaf.trailingLongOfValue(index)));
+  }
+
+  /** Returns a field's deadline, or 0 if the field is absent or has expired. */
+  long deadlineOf(ByteString name) {
+    HashField field = byName.find(name.toByteArray()).read(this::fieldWithoutValue);
+    return field != null && isLive(field) ? field.expiresAtMillis() : 0;
+  }
+
+  /** Returns the length of a field's value, or -1 if the field is absent or has expired. */
+  int valueLength(ByteString name) {
+    TreePath path = byName.find(name.toByteArray());
+    return path.found && isLive(fieldWithoutValue(path.leaf(), path.index()))
+        ? path.leaf().fullValueLength(path.index()) - Long.BYTES
+        : -1;
   }
 
   private Deadline deadline(Page leaf, int index) {

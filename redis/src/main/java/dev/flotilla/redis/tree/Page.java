@@ -49,6 +49,10 @@ final class Page {
   private long elementsBelow;
   private long bytesBelow;
 
+  // A leaf's references to overflow pages, and the content of those pages.
+  private int references;
+  private long overflowBytes;
+
   Page(int height) {
     this(height, PageBytes.EMPTY);
   }
@@ -80,12 +84,17 @@ final class Page {
       at = end;
       page.reserveEntry();
       page.starts[++page.count] = at;
-      page.adjustTotals(page.count - 1, 1);
+      if (height > 0 || page.isReferenceAt(keyEnd)) {
+        page.adjustTotals(page.count - 1, 1);
+      }
     }
     return page;
   }
 
   private boolean isValidEntry(TreeSchema schema, int start, int keyEnd, int end) {
+    if (isLeaf() && isReferenceAt(keyEnd) && !Overflow.isValid(data, keyEnd + 2, end)) {
+      return false;
+    }
     return isLeaf()
         ? schema.key().allows(keyEnd - PageBytes.contentStart(data, start))
             && schema.value().allows(end - PageBytes.contentStart(data, keyEnd))
@@ -160,9 +169,36 @@ final class Page {
     return sum;
   }
 
-  /** Returns the total size of the leaves in this subtree. */
+  /** Returns the total size of the leaves in this subtree, with their overflow pages. */
   long leafBytes() {
-    return isLeaf() ? length() : bytesBelow;
+    return isLeaf() ? length() + overflowBytes : bytesBelow;
+  }
+
+  int references() {
+    return references;
+  }
+
+  /** Returns whether a leaf's entry holds a reference to overflow pages instead of its value. */
+  boolean isReference(int index) {
+    return references > 0 && isReferenceAt(keyEnd(index));
+  }
+
+  private boolean isReferenceAt(int offset) {
+    return data[offset] < 0 && data[offset + 1] == 0;
+  }
+
+  Overflow.Reference reference(int index) {
+    return Overflow.Reference.at(data, keyEnd(index) + 2, starts[index + 1]);
+  }
+
+  void insertReference(int index, byte[] key, byte[] reference) {
+    int keyField = PageBytes.varintBytes(key.length) + key.length;
+    int at = openGap(index, keyField + 2 + reference.length);
+    System.arraycopy(key, 0, data, PageBytes.putVarint(data, at, key.length), key.length);
+    data[at + keyField] = (byte) (reference.length | 0x80);
+    data[at + keyField + 1] = 0;
+    System.arraycopy(reference, 0, data, at + keyField + 2, reference.length);
+    adjustTotals(index, 1);
   }
 
   int keyStart(int index) {
@@ -222,6 +258,11 @@ final class Page {
 
   int valueLength(int index) {
     return starts[index + 1] - PageBytes.contentStart(data, keyEnd(index));
+  }
+
+  /** Returns the length of a value, including what is in overflow pages. */
+  int fullValueLength(int index) {
+    return isReference(index) ? reference(index).valueBytes() : valueLength(index);
   }
 
   ByteString value(int index) {
@@ -304,12 +345,17 @@ final class Page {
     count = source.count;
     elementsBelow = source.elementsBelow;
     bytesBelow = source.bytesBelow;
+    references = source.references;
+    overflowBytes = source.overflowBytes;
   }
 
   private void adjustTotals(int child, int sign) {
     if (!isLeaf()) {
       elementsBelow += sign * childElements(child);
       bytesBelow += sign * childBytes(child);
+    } else if (isReferenceAt(keyEnd(child))) {
+      references += sign;
+      overflowBytes += (long) sign * reference(child).bytes();
     }
   }
 

@@ -12,6 +12,12 @@ final class PageBytes {
   /** The format version with which each encoded page and each collection's root begins. */
   static final byte FORMAT = 1;
 
+  /**
+   * The first byte of an overflow page, and of a root whose trees may refer to some. The number 2
+   * begins the header of a hash with expiring fields.
+   */
+  static final byte OVERFLOW_FORMAT = 3;
+
   static final byte[] EMPTY = new byte[0];
 
   private static final VarHandle LONGS =

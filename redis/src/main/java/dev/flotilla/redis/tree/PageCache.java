@@ -1,6 +1,7 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Caches;
 import dev.flotilla.memory.MemoryPool;
@@ -109,6 +110,14 @@ public final class PageCache {
     if (share != null) {
       share.setBytes(bytes());
     }
+  }
+
+  /** Adds a page that a command has written, which may be a slice of a much larger argument. */
+  public void putWritten(ByteString key, long number, ByteString part) {
+    put(
+        key,
+        number,
+        Overflow.isPage(part) ? UnsafeByteOperations.unsafeWrap(part.toByteArray()) : part);
   }
 
   /** Removes a page, for example because it has been deleted. */

@@ -72,7 +72,9 @@ public final class PageDiff {
         before.bytes.length,
         after.headerEnd,
         after.bytes.length,
-        SPLICE_OVERHEAD_BYTES)) {
+        after.bytes.length > 0 && after.bytes[0] == PageBytes.OVERFLOW_FORMAT
+            ? Integer.MAX_VALUE
+            : SPLICE_OVERHEAD_BYTES)) {
       compareEntries();
     }
   }

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.tree;
 
+import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.TreeSchema.Order;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -85,12 +86,22 @@ final class PageSplit {
             : entries.toArray();
     offsets = new int[sorted.length + 1];
     for (int i = 0; i < sorted.length; i++) {
-      offsets[i + 1] = offsets[i] + page.entryBytes(sorted[i]);
+      int extra = page.isReference(sorted[i]) ? referenceWeight(store.type, sizes) : 0;
+      offsets[i + 1] = offsets[i] + page.entryBytes(sorted[i]) + extra;
     }
   }
 
-  static boolean needsSplit(Page page, PageSizes sizes) {
-    return needsSplit(page, page.count(), page.length(), sizes);
+  static boolean needsSplit(Page page, KeyType type, PageSizes sizes) {
+    int bytes = page.length() + page.references() * referenceWeight(type, sizes);
+    return needsSplit(page, page.count(), bytes, sizes);
+  }
+
+  /**
+   * Returns what a reference weighs beyond its own size. A large element gets a leaf to itself,
+   * because scans return whole leaves. The chunks of a string share theirs.
+   */
+  private static int referenceWeight(KeyType type, PageSizes sizes) {
+    return type.isString() ? 0 : sizes.pageBytes();
   }
 
   private static boolean needsSplit(Page page, int entries, int bytes, PageSizes sizes) {
@@ -104,7 +115,9 @@ final class PageSplit {
   static List<Piece> of(PageStore store, Order order, Page page, Growth growth) {
     PageSplit split = new PageSplit(store, order, page);
     int count = page.count();
-    if (order == Order.HASH || growth == Growth.MIDDLE || !needsSplit(page, store.sizes)) {
+    if (order == Order.HASH
+        || growth == Growth.MIDDLE
+        || !needsSplit(page, store.type, store.sizes)) {
       split.halve(0, count);
     } else {
       int splitAt = growth == Growth.FRONT ? 1 : count - 1;

@@ -11,6 +11,7 @@ import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
 import dev.flotilla.redis.view.TreeSchema;
+import dev.flotilla.redis.view.ValueSizes;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
@@ -74,6 +75,7 @@ final class PageStore {
   private final Map<Long, Page> workingSet = new LinkedHashMap<>();
   private final List<Long> removed = new ArrayList<>();
   private @Nullable Hasher64 hasher;
+  private @Nullable Overflow overflow;
   private long touchedBytes;
   private boolean changed;
 
@@ -154,10 +156,8 @@ final class PageStore {
     Page child = workingSet.get(number);
     if (child == null) {
       long stamp = parent.childStamp(index);
-      ByteString part = view.part(key, number, stamp);
-      charge(part == null ? 0 : part.size());
+      ByteString part = part(number, stamp);
       if (part == null) {
-        incomplete = true;
         return null;
       }
       child = Page.ofPart(schema, number, stamp, part, buffer);
@@ -168,6 +168,56 @@ final class PageStore {
       throw CommandError.unreadableData();
     }
     return child;
+  }
+
+  /** Returns a stored page, or requests it and returns null. */
+  @Nullable ByteString part(long number, long stamp) {
+    ByteString part = view.part(key, number, stamp);
+    charge(part == null ? 0 : part.size());
+    incomplete |= part == null;
+    return part;
+  }
+
+  Overflow overflow() {
+    if (overflow == null) {
+      overflow = new Overflow(this, view, key);
+    }
+    return overflow;
+  }
+
+  /** Returns the value of a leaf's entry, which may be in overflow pages. */
+  ByteString value(Page leaf, int index) {
+    if (!leaf.isReference(index)) {
+      return leaf.value(index);
+    }
+    Overflow.Reference reference = leaf.reference(index);
+    limits.chargeValueRead(reference.bytes());
+    return overflow().read(reference);
+  }
+
+  /** Stores a value in overflow pages if it is large. Returns null if it belongs in the leaf. */
+  Overflow.@Nullable Reference overflowIfLarge(ByteString value) {
+    if (value.size() <= sizes.pageBytes() + Long.BYTES) {
+      return null;
+    }
+    // The margin keeps a value of the inline size in its leaf, with a deadline or a stream's
+    // fields.
+    ValueSizes values = view.valueSizes();
+    if (!values.allowsLargeValues()
+        || value.size() <= values.inlineBytes() + values.inlineBytes() / 64) {
+      return null;
+    }
+    limits.expectValueBytes(value.size(), /* isWrite= */ true);
+    // A field's deadline is at the end of its value, and must be readable without the pages.
+    return overflow().write(value, values.chunkBytes(), Long.BYTES);
+  }
+
+  /** Removes a range of a leaf's entries, with their overflow pages. */
+  void removeEntries(Page leaf, int from, int to) {
+    if (leaf.references() > 0) {
+      overflow().release(leaf, from, to);
+    }
+    leaf.remove(from, to);
   }
 
   private static long heapBytes(Page page) {
@@ -248,6 +298,8 @@ final class PageStore {
     }
     root.partNumbers.releaseAll();
     root.fieldExpiry = null;
+    root.hasOverflow = false;
+    overflow = null;
     workingSet.clear();
     removed.clear();
     changed = true;
@@ -279,6 +331,9 @@ final class PageStore {
       view.deletePart(key, number);
     }
     removed.clear();
+    if (overflow != null) {
+      overflow.save();
+    }
     for (Iterator<Page> pages = workingSet.values().iterator(); pages.hasNext(); ) {
       Page page = pages.next();
       if (limits.isLarge()) {

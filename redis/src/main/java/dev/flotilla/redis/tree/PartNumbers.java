@@ -47,6 +47,23 @@ final class PartNumbers {
     return number;
   }
 
+  /** Allocates consecutive numbers, and returns the first. */
+  long allocateRun(int count) {
+    for (Map.Entry<Long, Long> range : ranges.entrySet()) {
+      long first = range.getKey();
+      long end = range.getValue();
+      if (end - first >= count) {
+        ranges.remove(first);
+        if (first + count < end) {
+          ranges.put(first + count, end);
+        }
+        return first;
+      }
+    }
+    next += count;
+    return next - count;
+  }
+
   private long startOfLongRun() {
     for (Map.Entry<Long, Long> range : ranges.entrySet()) {
       if (range.getValue() - range.getKey() >= next / LONG_RUN_DIVISOR) {

@@ -34,7 +34,7 @@ final class RootRecord {
 
   Page[] rootPages;
 
-  /** The type-specific metadata, which only streams have. */
+  /** The type-specific metadata, which only streams and large strings have. */
   ByteString header = ByteString.EMPTY;
 
   /**
@@ -49,6 +49,9 @@ final class RootRecord {
    * and by expiry time.
    */
   @Nullable FieldExpiry fieldExpiry;
+
+  /** Whether a leaf may refer to overflow pages. It stays set until the key has no pages left. */
+  boolean hasOverflow;
 
   /** The last number assigned to a consumer group or a consumer. */
   private long lastGroupOrConsumerNumber;
@@ -68,7 +71,9 @@ final class RootRecord {
       if (root.fieldExpiry != null) {
         in.skipRawBytes(FieldExpiry.BYTES);
       }
-      if (in.readRawByte() != PageBytes.FORMAT) {
+      byte format = in.readRawByte();
+      root.hasOverflow = format == PageBytes.OVERFLOW_FORMAT;
+      if (format != PageBytes.FORMAT && !root.hasOverflow) {
         throw value.equals(IMPORT_PLACEHOLDER)
             ? new CommandError("LOADING the key is being imported")
             : CommandError.unreadableData();
@@ -119,7 +124,7 @@ final class RootRecord {
   private void readRootPages(CodedInputStream in, int first) throws IOException {
     for (int i = first; i < rootPages.length; i++) {
       rootPages[i] = Page.ofEntries(type.tree(i), in.readRawByte(), in.readBytes());
-      if (!rootPages[i].isLeaf() && rootPages[i].count() == 0) {
+      if (rootPages[i].isLeaf() ? rootPages[i].references() > 0 : rootPages[i].count() == 0) {
         throw CommandError.unreadableData();
       }
     }
@@ -172,6 +177,7 @@ final class RootRecord {
     }
     if (!hasParts) {
       partNumbers.releaseAll();
+      hasOverflow = false;
     }
     // trim() forgets some free part numbers if there are too many to store, and returns an upper
     // bound on the free list's encoded size.
@@ -181,7 +187,7 @@ final class RootRecord {
       if (fieldExpiry != null) {
         out.writeRawBytes(fieldExpiry.encode());
       }
-      out.writeRawByte(PageBytes.FORMAT);
+      out.writeRawByte(hasOverflow ? PageBytes.OVERFLOW_FORMAT : PageBytes.FORMAT);
       out.writeBytesNoTag(header);
       out.writeByteArrayNoTag(seed == 0 ? PageBytes.EMPTY : PageBytes.ofFixed(Long.BYTES, seed));
       partNumbers.writeTo(out);

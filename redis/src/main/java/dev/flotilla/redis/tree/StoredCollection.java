@@ -2,6 +2,9 @@ package dev.flotilla.redis.tree;
 
 import com.dynatrace.hash4j.hashing.Hasher64;
 import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedOutputStream;
+import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.proto.size.KeyBytes;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.view.CommandContext;
@@ -9,6 +12,7 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
+import dev.flotilla.redis.view.ValueSizes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -62,12 +66,32 @@ public abstract sealed class StoredCollection<T>
   }
 
   /**
-   * Checks the size of an element, field or value that is about to be stored, and returns it.
+   * Checks the size of a field or a member that is about to be stored, and returns it. These order
+   * their collection, so they are never in overflow pages.
    *
    * @throws LimitExceeded if it is too large
    */
-  public static ByteString requireWithinSizeLimit(CommandContext context, ByteString element) {
-    return requireWithin(context.maxValueBytes(), element);
+  public static ByteString requireWithinSizeLimit(CommandContext context, ByteString name) {
+    if (name.size() <= context.maxValueBytes()) {
+      return name;
+    }
+    ValueSizes sizes = context.valueSizes();
+    throw new LimitExceeded(
+        RedisLimit.VALUE_SIZE,
+        context.maxValueBytes() < ValueLimits.MAX_BYTES
+            ? sizes.tooLong("an element")
+            : "ERR a field or member exceeds the fixed limit of "
+                + context.maxValueBytes()
+                + " bytes");
+  }
+
+  /**
+   * Checks the size of a hash's value or a list's element that is about to be stored, and returns
+   * it.
+   */
+  public static ByteString requireValueWithinLimit(CommandContext context, ByteString value) {
+    requireWithin(context, value.size());
+    return value;
   }
 
   /**
@@ -75,17 +99,22 @@ public abstract sealed class StoredCollection<T>
    * payload.
    */
   public static ByteString packEntry(CommandContext context, List<ByteString> fields) {
-    fields.forEach(text -> requireWithinSizeLimit(context, text));
-    return requireWithin(context.maxValueBytes() + ENTRY_EXTRA_BYTES, PackedStrings.pack(fields));
+    long bytes = 0;
+    for (ByteString text : fields) {
+      bytes += CodedOutputStream.computeBytesSizeNoTag(requireValueWithinLimit(context, text));
+    }
+    requireWithin(context, bytes - ENTRY_EXTRA_BYTES);
+    if (bytes > TxnLimits.MAX_BYTES) {
+      context.limits().checkWriteSize(bytes);
+    }
+    return PackedStrings.pack(fields);
   }
 
-  private static ByteString requireWithin(int maxBytes, ByteString element) {
-    if (element.size() > maxBytes) {
-      throw new LimitExceeded(
-          RedisLimit.VALUE_SIZE,
-          "ERR an element exceeds the limit of " + maxBytes + " bytes (limits.value-bytes)");
+  private static void requireWithin(CommandContext context, long bytes) {
+    ValueSizes sizes = context.valueSizes();
+    if (bytes > sizes.maxBytes()) {
+      throw new LimitExceeded(RedisLimit.VALUE_SIZE, sizes.tooLong("an element"));
     }
-    return element;
   }
 
   /**

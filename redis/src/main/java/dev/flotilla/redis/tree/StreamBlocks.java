@@ -95,6 +95,9 @@ final class StreamBlocks implements TreeWalk.EntryVisitor {
 
   @Override
   public boolean visit(long rank, Page leaf, int index) {
+    if (leaf.isReference(index)) {
+      return visitSkipped();
+    }
     byte[] data = leaf.data();
     int from = PageBytes.contentStart(data, leaf.keyEnd(index));
     int to = from + leaf.valueLength(index);

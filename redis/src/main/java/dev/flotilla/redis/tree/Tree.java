@@ -117,17 +117,35 @@ final class Tree {
   /** Replaces the element at the path if one was found, and otherwise inserts one. */
   void put(TreePath path, byte[] key, ByteString value) {
     if (path.found) {
-      path.leaf().remove(path.index(), path.index() + 1);
+      store.removeEntries(path.leaf(), path.index(), path.index() + 1);
     }
     insert(path, key, value);
   }
 
-  void insert(TreePath path, byte[] key, ByteString value) {
-    if (path.reachesLeaf()) {
-      store.limits.chargePageMemory(ENTRY_OVERHEAD_BYTES + key.length + value.size());
-      path.leaf().insert(path.index(), key, value);
-      propagateChange(path, growth(path));
+  /** Like {@link #put}, but the caller has already reused or released the old overflow pages. */
+  void putReference(TreePath path, byte[] key, Overflow.Reference reference) {
+    if (path.found) {
+      path.leaf().remove(path.index(), path.index() + 1);
     }
+    path.leaf().insertReference(path.index(), key, reference.encode());
+    propagateChange(path, growth(path));
+  }
+
+  void insert(TreePath path, byte[] key, ByteString value) {
+    if (!path.reachesLeaf()) {
+      return;
+    }
+    // The other trees hold no elements' values.
+    Overflow.Reference reference =
+        treeIndex == 0 || schema.order() == Order.HASH ? store.overflowIfLarge(value) : null;
+    store.limits.chargePageMemory(
+        ENTRY_OVERHEAD_BYTES + key.length + (reference == null ? value.size() : 0));
+    if (reference == null) {
+      path.leaf().insert(path.index(), key, value);
+    } else {
+      path.leaf().insertReference(path.index(), key, reference.encode());
+    }
+    propagateChange(path, growth(path));
   }
 
   void append(byte[] key, ByteString value) {
@@ -137,7 +155,7 @@ final class Tree {
   /** Removes the element at the path, and returns whether there was one. */
   boolean remove(TreePath path) {
     if (path.found) {
-      path.leaf().remove(path.index(), path.index() + 1);
+      store.removeEntries(path.leaf(), path.index(), path.index() + 1);
       propagateChange(path, Growth.MIDDLE);
     }
     return path.found;
@@ -156,7 +174,7 @@ final class Tree {
 
   private void removeRange(Page page, long from, long to) {
     if (page.isLeaf()) {
-      page.remove((int) from, (int) to);
+      store.removeEntries(page, (int) from, (int) to);
       return;
     }
     long end = page.elements();
@@ -181,9 +199,16 @@ final class Tree {
   }
 
   private void removeSubtree(Page parent, int index) {
-    Page inner = parent.height > 1 ? peek(parent, index) : null;
-    for (int i = 0; inner != null && i < inner.count(); i++) {
-      removeSubtree(inner, i);
+    // A leaf with a reference counts as larger than a page, so no other leaf has to be read.
+    boolean mayOverflow =
+        store.root.hasOverflow && parent.childBytes(index) > store.sizes.pageBytes();
+    Page child = parent.height > 1 || mayOverflow ? peek(parent, index) : null;
+    if (child != null && child.isLeaf()) {
+      store.overflow().release(child, 0, child.count());
+    } else {
+      for (int i = 0; child != null && i < child.count(); i++) {
+        removeSubtree(child, i);
+      }
     }
     store.remove(parent.childNumber(index));
   }
@@ -274,7 +299,7 @@ final class Tree {
       if (page.count() == 0) {
         store.remove(page.number);
         parent.remove(index, index + 1);
-      } else if (PageSplit.needsSplit(page, store.sizes)) {
+      } else if (PageSplit.needsSplit(page, store.type, store.sizes)) {
         split(parent, index, page, growth, height == 1 ? path.index() : -1);
       } else {
         store.markChanged(page);
@@ -319,8 +344,8 @@ final class Tree {
     store.markRootChanged();
     Page root = root();
     while (root.isLeaf()
-        ? root.length() > maxRootLeafBytes
-        : PageSplit.needsSplit(root, store.sizes)) {
+        ? root.length() > maxRootLeafBytes || root.references() > 0
+        : PageSplit.needsSplit(root, store.type, store.sizes)) {
       Page newRoot = new Page(root.height + 1);
       store.add(root);
       newRoot.insertChild(0, PageBytes.EMPTY, root);
@@ -332,7 +357,7 @@ final class Tree {
     while (root.count() == 1
         && (root.height > 1 || (root.height == 1 && root.childBytes(0) <= maxRootLeafBytes))) {
       Page child = peek(root, 0);
-      if (child == null) {
+      if (child == null || child.references() > 0) {
         break;
       }
       store.remove(child.number);

@@ -5,9 +5,10 @@ import dev.flotilla.redis.view.Item;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import dev.flotilla.redis.view.LimitExceeded;
-import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.List;
+import java.util.LinkedHashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Copies a Redis key. A collection consists of one or more B+trees, whose root pages are in the
@@ -28,7 +29,7 @@ public final class TreeCopy {
     if (item == null) {
       return false;
     }
-    List<Page> pages = new ArrayList<>();
+    Map<Long, ByteString> pages = new LinkedHashMap<>();
     if (item.type() != KeyType.STRING) {
       PageStore store = PageStore.open(source, from, item.type(), PageSizes.STANDARD);
       long bytes = 0;
@@ -52,9 +53,7 @@ public final class TreeCopy {
       }
     }
     target.put(to, item.type(), item.value(), 0);
-    for (Page page : pages) {
-      target.putPart(to, page.number, ByteString.EMPTY, page.stored);
-    }
+    pages.forEach((number, page) -> target.putPart(to, number, ByteString.EMPTY, page));
     return true;
   }
 
@@ -73,7 +72,7 @@ public final class TreeCopy {
     }
     store.limits.checkElementLimits(store.root.elements(), bytes);
     for (int treeIndex = 0; treeIndex < store.root.rootPages.length; treeIndex++) {
-      collect(new Tree(store, treeIndex), store.root.rootPages[treeIndex], new ArrayList<>());
+      collect(new Tree(store, treeIndex), store.root.rootPages[treeIndex], null);
     }
     return !store.hasMissingPages();
   }
@@ -81,12 +80,25 @@ public final class TreeCopy {
   /**
    * Adds the loaded descendants of a page. {@code peek} requests an unloaded child, and returns
    * null.
+   *
+   * @param pages receives the pages, or is null to load only those of the trees
    */
-  private static void collect(Tree tree, Page parent, List<Page> pages) {
+  private static void collect(Tree tree, Page parent, @Nullable Map<Long, ByteString> pages) {
+    for (int i = 0; pages != null && parent.references() > 0 && i < parent.count(); i++) {
+      if (parent.isReference(i)) {
+        Overflow.Reference reference = parent.reference(i);
+        for (long number = reference.first(); number < reference.end(); number++) {
+          ByteString page = tree.store.overflow().page(reference, number);
+          pages.put(number, page == null ? ByteString.EMPTY : page);
+        }
+      }
+    }
     for (int i = 0; !parent.isLeaf() && i < parent.count(); i++) {
       Page child = tree.peek(parent, i);
       if (child != null) {
-        pages.add(child);
+        if (pages != null) {
+          pages.put(child.number, child.stored);
+        }
         collect(tree, child, pages);
       }
     }

@@ -24,7 +24,7 @@ public final class TreeHash extends StoredCollection<HashField> {
   private @Nullable ExpiringFields expiring;
 
   TreeHash(PageStore store) {
-    super(new Tree(store, 0, store.sizes.hashRootBytes()), TreeHash::persistentField);
+    super(new Tree(store, 0, store.sizes.hashRootBytes()), persistentFields(store));
     expiring = store.root.fieldExpiry == null ? null : new ExpiringFields(store);
   }
 
@@ -32,24 +32,33 @@ public final class TreeHash extends StoredCollection<HashField> {
     return new TreeHash(PageStore.open(view, key, KeyType.HASH, PageSizes.STANDARD));
   }
 
-  private static HashField persistentField(Page leaf, int index) {
-    return new HashField(leaf.key(index), leaf.value(index));
+  private static PageEntryReader<HashField> persistentFields(PageStore store) {
+    return (leaf, index) -> new HashField(leaf.key(index), store.value(leaf, index));
+  }
+
+  /** Returns the length of a field's value, or -1 if it is absent, and reads no overflow page. */
+  public int valueLength(ByteString name) {
+    int expiringLength = expiring == null ? -1 : expiring.valueLength(name);
+    if (expiringLength >= 0) {
+      return expiringLength;
+    }
+    TreePath path = tree.find(name.toByteArray());
+    return path.found ? path.leaf().fullValueLength(path.index()) : -1;
   }
 
   public @Nullable ByteString get(ByteString name) {
     HashField field = expiring == null ? null : expiring.get(name);
-    return field != null ? field.value() : tree.find(name.toByteArray()).read(Page::value);
+    return field != null ? field.value() : tree.find(name.toByteArray()).read(store::value);
   }
 
   public @Nullable HashField field(ByteString name) {
     HashField field = expiring == null ? null : expiring.get(name);
-    return field != null ? field : tree.find(name.toByteArray()).read(TreeHash::persistentField);
+    return field != null ? field : tree.find(name.toByteArray()).read(persistentFields(store));
   }
 
   /** Returns a field's deadline, or 0 if the field is absent or does not expire. */
   public long deadlineOf(ByteString name) {
-    HashField field = expiring == null ? null : expiring.get(name);
-    return field == null ? 0 : field.expiresAtMillis();
+    return expiring == null ? 0 : expiring.deadlineOf(name);
   }
 
   /** Stores a field without a deadline, and returns whether it is new. */
@@ -79,9 +88,9 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   public boolean remove(ByteString name) {
-    // get() hides an expired field, which therefore stays stored. Removing it would turn a command
+    // An expired field is hidden, and stays stored. Removing it would turn a command
     // that finds nothing into a write.
-    return expiring != null && expiring.get(name) != null
+    return expiring != null && expiring.deadlineOf(name) != 0
         ? expiring.remove(name)
         : tree.remove(tree.find(name.toByteArray()));
   }

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.tree;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.proto.operation.TxnLimits;
 import dev.flotilla.redis.view.KeyType;
 import dev.flotilla.redis.view.KeyView;
 import java.util.List;
@@ -15,7 +16,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class TreeList extends StoredCollection<ByteString> {
   TreeList(PageStore store) {
-    super(new Tree(store, 0), Page::value);
+    super(new Tree(store, 0), store::value);
   }
 
   public static TreeList open(KeyView view, ByteString key) {
@@ -28,7 +29,7 @@ public final class TreeList extends StoredCollection<ByteString> {
   }
 
   public @Nullable ByteString get(long index) {
-    return tree.at(index, PagePrefetch.RANGE).read(Page::value);
+    return tree.at(index, PagePrefetch.RANGE).read(store::value);
   }
 
   public void set(long index, ByteString element) {
@@ -50,7 +51,7 @@ public final class TreeList extends StoredCollection<ByteString> {
 
   public @Nullable ByteString remove(long index) {
     TreePath path = tree.at(index, PagePrefetch.POP);
-    ByteString element = path.read(Page::value);
+    ByteString element = path.read(store::value);
     tree.remove(path);
     return element;
   }
@@ -83,13 +84,18 @@ public final class TreeList extends StoredCollection<ByteString> {
    */
   public void find(
       ByteString element, long from, long to, boolean backwards, LongPredicate onMatch) {
-    byte[] wanted = element.toByteArray();
-    new TreeWalk(
-            tree,
-            from,
-            to,
-            (rank, leaf, index) -> !leaf.hasValue(index, wanted) || onMatch.test(rank))
-        .search(backwards);
+    // A longer element can only be in overflow pages, and a copy of it might not fit the heap.
+    byte[] wanted = element.size() > TxnLimits.MAX_BYTES ? null : element.toByteArray();
+    TreeWalk.EntryVisitor visitor =
+        (rank, leaf, index) -> {
+          boolean matches =
+              leaf.isReference(index)
+                  ? leaf.reference(index).valueBytes() == element.size()
+                      && store.overflow().read(leaf.reference(index)).equals(element)
+                  : wanted != null && leaf.hasValue(index, wanted);
+          return !matches || onMatch.test(rank);
+        };
+    new TreeWalk(tree, from, to, visitor).search(backwards);
   }
 
   /** Appends an element while the list is being rebuilt or imported. */

@@ -72,7 +72,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
   private long requestedLeafBytes;
 
   TreeStream(PageStore store) {
-    super(new Tree(store, 0), TreeStream::item);
+    super(new Tree(store, 0), (leaf, index) -> item(store, leaf, index));
   }
 
   public static TreeStream open(KeyView view, ByteString key) {
@@ -121,7 +121,7 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
       lastLeaf = parent.childNumber(path.indexes[1]);
       requestedLeafBytes += parent.childBytes(path.indexes[1]);
     }
-    return path.read(TreeStream::item);
+    return path.read((leaf, index) -> item(store, leaf, index));
   }
 
   /**
@@ -140,7 +140,8 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     long from = countBelow(id, /* orEqual= */ true);
     List<Item> items = new ArrayList<>();
     if (!hasMissingPages()) {
-      new TreeWalk(tree, from, from + count, (_, leaf, index) -> items.add(item(leaf, index)))
+      new TreeWalk(
+              tree, from, from + count, (_, leaf, index) -> items.add(item(store, leaf, index)))
           .visitUpTo(maxBytes, PagePrefetch.RANGE);
     }
     return items;
@@ -186,8 +187,8 @@ public final class TreeStream extends StoredCollection<TreeStream.Item> {
     return key;
   }
 
-  private static Item item(Page leaf, int index) {
-    return new Item(id(leaf, index, 0), leaf.value(index));
+  private static Item item(PageStore store, Page leaf, int index) {
+    return new Item(id(leaf, index, 0), store.value(leaf, index));
   }
 
   /** Decodes the ID at the given offset of a leaf entry's key. */

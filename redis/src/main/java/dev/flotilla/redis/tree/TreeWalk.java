@@ -140,7 +140,7 @@ final class TreeWalk {
 
   private boolean walk(Page page, long firstRank) {
     if (page.isLeaf()) {
-      scannedBytes += page.length();
+      scannedBytes += page.leafBytes();
       return hitUnloadedPage || visit(page, firstRank);
     }
     long edge = backwards ? firstRank + page.elements() : firstRank;

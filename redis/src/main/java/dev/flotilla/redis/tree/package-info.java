@@ -89,6 +89,23 @@
  * <p>A deadline is stored minus the header's {@code shift} (the offset that restores from backups
  * have added to all deadlines), and with its sign bit flipped.
  *
+ * <h2>Large values</h2>
+ *
+ * From feature level 8, a hash's value, a list's element or a stream's entry may be stored in
+ * consecutive <i>overflow pages</i>. Its entry then holds a reference, whose length is written in
+ * two bytes of which the second is 0. Such an entry is alone in its leaf, which is never a root,
+ * and the pages count among that leaf's {@code bytes}. The root then begins with 0x03, which
+ * earlier releases reject.
+ *
+ * <pre>
+ * reference = first-number(6) bytes(4) chunk-bytes(4) stamp(8) tail    the value's last bytes
+ * overflow  = 0x03  stamp(8)  0x00  chunk
+ * </pre>
+ *
+ * <p>A large string has a type of its own, and the header {@code length(4) chunk-bytes(4)}. Its
+ * tree maps the number(4) of each stored chunk to a reference to one overflow page, without a tail.
+ * These entries share their leaves. Bytes that no chunk covers are zeros.
+ *
  * <h2>Changing the format</h2>
  *
  * {@link dev.flotilla.proto.size.KeyBytes} also parses roots, for the nodes' size accounting.

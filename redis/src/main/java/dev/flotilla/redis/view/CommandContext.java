@@ -48,7 +48,7 @@ public interface CommandContext extends KeyView {
    */
   RandomGenerator random();
 
-  /** Returns the maximum size of a string or a collection element. */
+  /** Returns the maximum size of one record, and so of a field or a member. */
   int maxValueBytes();
 
   /**
@@ -172,8 +172,6 @@ public interface CommandContext extends KeyView {
 
   /** Returns whether the command may block, which it may not in a MULTI or a script. */
   boolean mayBlock();
-
-  boolean inScript();
 
   /** Returns whether the command is being rerun after it has blocked. */
   boolean isRetry();

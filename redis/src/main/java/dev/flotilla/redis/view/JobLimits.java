@@ -50,6 +50,18 @@ public interface JobLimits {
    */
   default void chargePageMemory(long moreBytes) {}
 
+  /** Accounts for a large value, or a range of one, that the running command reads and keeps. */
+  default void chargeValueRead(long bytes) {}
+
+  /**
+   * Makes the job a large one if it is about to pass through more bytes of a large value than an
+   * ordinary job may. That saves the work of finding it out page by page.
+   */
+  default void expectValueBytes(long bytes, boolean isWrite) {}
+
+  /** Reports that so many written bytes share their memory with the job's arguments. */
+  default void shareArgumentBytes(long bytes) {}
+
   /**
    * Returns the memory that the running script may currently use. In a large job, the script shares
    * the job's memory with the commands that it calls.

@@ -52,6 +52,13 @@ public enum KeyType {
       Elements.ENTRIES,
       5 * Long.BYTES,
       new TreeSchema(Order.KEY, exactly(2 * Long.BYTES), ANY)),
+  /** A string in overflow pages. Its tree holds the chunks by number, and its header two sizes. */
+  LARGE_STRING(
+      ValueType.VALUE_TYPE_LARGE_STRING,
+      WaiterKind.NOBODY,
+      Elements.VALUES,
+      2 * Integer.BYTES,
+      new TreeSchema(Order.KEY, exactly(Integer.BYTES), ANY)),
 
   /**
    * A type written by a later release. Such a key can be listed, expired and replaced, but not
@@ -132,9 +139,9 @@ public enum KeyType {
     return UNKNOWN;
   }
 
-  /** Returns the types that are stored as B+trees. */
+  /** Returns the types that have elements. */
   public static List<KeyType> collections() {
-    return ALL.stream().filter(type -> !type.trees.isEmpty()).toList();
+    return ALL.stream().filter(type -> !type.trees.isEmpty() && !type.isString()).toList();
   }
 
   /**
@@ -155,7 +162,16 @@ public enum KeyType {
 
   /** Returns the name that the TYPE command reports. */
   public String redisName() {
-    return redisName;
+    return forClients().redisName;
+  }
+
+  /** Returns the type as clients and exports see it, to which both kinds of string are the same. */
+  public KeyType forClients() {
+    return this == LARGE_STRING ? STRING : this;
+  }
+
+  public boolean isString() {
+    return forClients() == STRING;
   }
 
   public WaiterKind waiterKind() {

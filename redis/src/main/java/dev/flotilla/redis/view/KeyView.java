@@ -143,4 +143,13 @@ public interface KeyView {
   default boolean copyLazily(ByteString key, Item item, KeyView target, ByteString targetKey) {
     return false;
   }
+
+  default ValueSizes valueSizes() {
+    return ValueSizes.INLINE;
+  }
+
+  /** Returns whether a script has called the running command. */
+  default boolean inScript() {
+    return false;
+  }
 }

@@ -18,6 +18,7 @@ import dev.flotilla.redis.stream.StreamHeader;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.tree.TreeStream.Id;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.ValueSizes;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.channels.SeekableByteChannel;
@@ -74,8 +75,9 @@ class DumpTest {
   private boolean write(
       KeyType type, List<Element> elements, @Nullable CollectionHeader header, Put.Builder put) {
     try (ValueEncoder value = new ValueEncoder(type, new Random(7), this::scratchFile, 20_000)) {
+      value.allow(new ValueSizes(RedisFixture.MAX_VALUE_BYTES, 16 << 10, 64 << 20));
       elements.forEach(value::add);
-      put.setKey(KEY).setType(type.storedType()).setValue(value.finish(header));
+      put.setKey(KEY).setValue(value.finish(header)).setType(value.type().storedType());
       return CollectionWriter.write(this::send, put.build(), value.parts());
     }
   }
@@ -124,7 +126,7 @@ class DumpTest {
     ByteString name = bytes("element " + number).concat(ByteString.copyFrom(new byte[] {-1}));
     ByteString padding = ByteString.copyFrom(new byte[size]);
     return switch (type) {
-      case STRING, LIST, SET, UNKNOWN -> new Element.Value(name.concat(padding));
+      case STRING, LARGE_STRING, LIST, SET, UNKNOWN -> new Element.Value(name.concat(padding));
       case HASH -> new Element.Field(name, padding);
       case ZSET -> new Element.Scored(name.concat(padding), number / -3.0);
       case STREAM ->
@@ -202,6 +204,18 @@ class DumpTest {
 
     assertThat(write(type, all)).isTrue();
     assertSame(type, rest(reader()), all);
+  }
+
+  @ParameterizedTest
+  @EnumSource(names = {"STRING", "LIST", "HASH", "STREAM"})
+  void largeValuesAreImportedAndExportedWholeButNeverShownInPart(KeyType type) {
+    List<Element> all = elements(type, type == KeyType.STRING ? 1 : 2, 5 << 20);
+
+    assertThat(write(type, all)).isTrue();
+
+    assertThat(reader().type()).isEqualTo(type);
+    assertSame(type, rest(reader()), all);
+    assertThatThrownBy(() -> page(0, 1)).hasMessageContaining("only the Redis port can read");
   }
 
   @Test

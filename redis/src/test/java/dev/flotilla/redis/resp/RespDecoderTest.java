@@ -118,11 +118,26 @@ final class RespDecoderTest {
   }
 
   @Test
+  void aLargeValueArrivesWholeUpToTheConfiguredLimit() {
+    String value = "0123456789".repeat(900_000);
+    String set = "*3\r\n$3\r\nset\r\n$1\r\nk\r\n$9000000\r\n" + value + "\r\n" + PING;
+    RespDecoder raised = new RespDecoder(InputLimits.MINIMUM.withMaxValueBytes(9_000_000));
+
+    assertThat(
+            decode(raised, set.getBytes(ISO_8859_1), 70_001)
+                .equals(List.of("set|k|" + value, "PING")))
+        .isTrue();
+    assertThat(raised.heapBytes()).isZero();
+    assertThat(decode(decoder, set.getBytes(ISO_8859_1), 70_001).getFirst())
+        .contains("4194304 bytes (limits.value-bytes)");
+  }
+
+  @Test
   void anOversizedCommandIsRefusedAtOnceAndSkipped() {
     int size = RespDecoder.MAX_ARGUMENT_BYTES + 1;
     assertThat(decode("*3\r\n$3\r\nset\r\n$" + size + "\r\n"))
         .containsExactly(
-            "skips: ERR a command may have at most 8388608 bytes in one argument, and limits.value-bytes in a value");
+            "skips: ERR an argument that is no value exceeds the fixed limit of 8388608 bytes");
     assertThat(decode("x".repeat(size))).isEmpty();
     assertThat(decoder.heapBytes()).isZero();
     assertThat(decode("\r\n$1\r\nv\r\n" + PING)).containsExactly("PING");

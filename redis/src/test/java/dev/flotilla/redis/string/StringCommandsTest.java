@@ -56,7 +56,8 @@ class StringCommandsTest {
   @Test
   void aStringDoesNotGrowBeyondTheLimit() {
     Reply tooLarge =
-        error("ERR string exceeds maximum allowed size (limits.value-bytes is 1048576)");
+        error(
+            "ERR string exceeds maximum allowed size (limits.value-bytes is 1048576); to raise it, run `flotilla limits raise`");
     check("SETRANGE a 9223372036854775807 x", tooLarge);
     check("SETBIT a 4294967295 1", tooLarge);
     check("BITFIELD a SET u8 #500000000 1", tooLarge);

@@ -101,7 +101,7 @@ final class MemoryView implements KeyView {
       Page child = Page.ofPart(form, number, parent.childStamp(i), part, PageBytes.EMPTY);
       check(child.elements() == parent.childElements(i), "has another count", number);
       check(child.leafBytes() == parent.childBytes(i), "has other bytes", number);
-      check(!PageSplit.needsSplit(child, sizes), "is too large", number);
+      check(!PageSplit.needsSplit(child, KeyType.LIST, sizes), "is too large", number);
       audit(root, form, child, left, sizes);
     }
   }

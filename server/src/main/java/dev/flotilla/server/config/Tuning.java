@@ -84,7 +84,7 @@ public record Tuning(
    */
   public record Limits(
       @Setting(value = "4KiB", min = "1", max = "64KiB") long keyBytes,
-      @Setting(min = "1", max = "4MiB") @Nullable Long valueBytes,
+      @Setting(min = "1", max = "512MiB") @Nullable Long valueBytes,
       @Setting(value = "64MiB", min = "2MiB", max = "4GiB") long mailboxBytes,
       @Setting(value = "16384", min = "1", max = "1048576") int mailboxRequests,
       @Setting(value = "32MiB", min = "1MiB", max = "1GiB") long uncommittedBytes,
@@ -102,7 +102,10 @@ public record Tuning(
 
     public Limits {
       InvalidSetting.throwUnless(
-          mailboxBytes >= keyBytes + (valueBytes == null ? 0 : valueBytes) + COMMAND_OVERHEAD_BYTES,
+          mailboxBytes
+              >= keyBytes
+                  + (valueBytes == null ? 0 : Math.min(valueBytes, ValueLimits.MAX_BYTES))
+                  + COMMAND_OVERHEAD_BYTES,
           "mailbox-bytes",
           "expected more than key-bytes and value-bytes together, so that the largest write fits");
       InvalidSetting.throwUnless(
@@ -116,7 +119,9 @@ public record Tuning(
      * lower.
      */
     public int maxValueBytes() {
-      return valueBytes == null ? ValueLimits.MAX_BYTES : valueBytes.intValue();
+      return valueBytes == null
+          ? ValueLimits.MAX_BYTES
+          : (int) Math.min(valueBytes, ValueLimits.MAX_BYTES);
     }
   }
 

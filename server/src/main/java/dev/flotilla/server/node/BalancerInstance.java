@@ -106,7 +106,7 @@ public final class BalancerInstance implements AutoCloseable {
     AdmissionLimits admission =
         AdmissionLimits.of(
             (int) limits.keyBytes(),
-            limits.valueBytes() == null ? null : limits.maxValueBytes(),
+            limits.valueBytes() == null ? null : limits.valueBytes().intValue(),
             config.tuning().timings().requestTimeout());
     return new BalancerOptions(
         // The groups and slot table to use until the current ones have been fetched.

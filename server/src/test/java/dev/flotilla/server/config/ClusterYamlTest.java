@@ -130,8 +130,8 @@ class ClusterYamlTest {
         SMALL + "limits:\n  mailbox-requests: -1\n",
         "c.yaml:9: limits.mailbox-requests: expected a whole number from 1 to 1048576, found -1");
     refused(
-        SMALL + "limits:\n  value-bytes: 5MiB\n",
-        "c.yaml:9: limits.value-bytes: expected a size from 1 to 4MiB, found 5MiB");
+        SMALL + "limits:\n  value-bytes: 513MiB\n",
+        "c.yaml:9: limits.value-bytes: expected a size from 1 to 512MiB, found 513MiB");
   }
 
   @Test

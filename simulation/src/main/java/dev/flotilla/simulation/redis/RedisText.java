@@ -3,7 +3,10 @@ package dev.flotilla.simulation.redis;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.resp.RespVersion;
+import dev.flotilla.redis.view.ValueSizes;
+import java.util.ArrayList;
 import java.util.List;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
@@ -14,7 +17,31 @@ import java.util.stream.Stream;
 final class RedisText {
   private static final String PADDING = ".".repeat(400);
 
+  static final ValueSizes LARGE_VALUES = new ValueSizes(2048, 1500, 1 << 20);
+
+  private static final int LARGE_BYTES = 2600;
+
+  /** The generated values and messages that become large. */
+  private static final Pattern ENLARGED = Pattern.compile("v\\d{5}[0-4]|~v\\d{5}[05]");
+
   private RedisText() {}
+
+  /** Like {@link #command}, but repeats the text of some values, so that mixed versions show. */
+  static List<ByteString> commandWithLargeValues(String line) {
+    List<ByteString> arguments = new ArrayList<>(command(line));
+    String[] words = line.split(" ", -1);
+    for (int i = 0; i < words.length; i++) {
+      boolean isMessage = i == 2 && words[0].endsWith("PUBLISH") && line.hashCode() % 2 == 0;
+      if (isMessage || ENLARGED.matcher(words[i]).matches()) {
+        arguments.set(i, ByteString.copyFromUtf8(enlarged(words[i])));
+      }
+    }
+    return arguments;
+  }
+
+  private static String enlarged(String text) {
+    return ("!" + text).repeat(LARGE_BYTES / (text.length() + 1));
+  }
 
   /** Splits a line into arguments at spaces. Within an argument, {@code ^} stands for a space. */
   static List<ByteString> command(String line) {
@@ -26,6 +53,10 @@ final class RedisText {
 
   static String of(ByteString value) {
     String text = value.toStringUtf8();
+    if (text.startsWith("!") && text.indexOf('!', 1) > 0) {
+      String original = text.substring(1, text.indexOf('!', 1));
+      return text.equals(enlarged(original)) ? original : "damaged " + original;
+    }
     if (!text.startsWith("~")) {
       return text;
     }

@@ -5,6 +5,7 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.simulation.check.StateAudits;
 import dev.flotilla.simulation.check.TxnChecker;
 import dev.flotilla.simulation.redis.RedisKeySet.SentStep;
@@ -65,6 +66,7 @@ public final class RedisWorkload {
   private Supplier<List<TxnChecker.DecidedCommit>> decidedCommits = List::of;
   private int connections;
   private boolean bypassesCache;
+  private boolean usesLargeValues;
   private boolean sendsOnlyBursts;
 
   public RedisWorkload(World world, SplittableRandom random) {
@@ -101,6 +103,10 @@ public final class RedisWorkload {
    */
   public void bypassCache() {
     bypassesCache = true;
+  }
+
+  public void useLargeValues() {
+    usesLargeValues = true;
   }
 
   /**
@@ -241,7 +247,13 @@ public final class RedisWorkload {
       ports.add(
           i,
           new SimulatedRedisPort(
-              world, process, MAX_VALUE_BYTES, bypassesCache, jobMode, random.split()));
+              world,
+              process,
+              MAX_VALUE_BYTES,
+              usesLargeValues ? RedisText.LARGE_VALUES : ValueSizes.INLINE,
+              bypassesCache,
+              jobMode,
+              random.split()));
     }
   }
 

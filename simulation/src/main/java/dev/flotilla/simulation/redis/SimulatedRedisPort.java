@@ -33,6 +33,7 @@ import dev.flotilla.redis.session.SessionContext;
 import dev.flotilla.redis.tracking.TrackingMode;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.view.RedisKeys;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.HostClock;
 import dev.flotilla.simulation.world.Protobufs;
@@ -81,6 +82,7 @@ final class SimulatedRedisPort {
   final RouterProcess process;
 
   private final boolean hasFaults;
+  private final boolean usesLargeValues;
   private final World world;
   private final RedisEngine engine;
   private final SimulatedLoops loops;
@@ -105,10 +107,12 @@ final class SimulatedRedisPort {
       World world,
       RouterProcess process,
       int maxValueBytes,
+      ValueSizes valueSizes,
       boolean bypassesCache,
       JobMode jobMode,
       SplittableRandom random) {
     this.world = world;
+    this.usesLargeValues = valueSizes.allowsLargeValues();
     this.process = process;
     this.hasFaults = jobMode == JobMode.ORDINARY || jobMode == JobMode.LARGE;
     long skewMillis = random.nextInt(-20, 20);
@@ -154,10 +158,11 @@ final class SimulatedRedisPort {
             environment,
             () -> maxValueBytes,
             jobMode == JobMode.ORDINARY || jobMode == JobMode.ORDINARY_WITHOUT_FAULTS
-                ? LargeJobOptions.DEFAULT
+                ? LargeJobOptions.DEFAULT.withValueSizes(valueSizes)
                 : new LargeJobOptions(
-                    // The records above which a job is large, and the records per step.
-                    random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4)),
+                        // The records above which a job is large, and the records per step.
+                        random.nextInt(2, LargeJobClients.KEYS), random.nextInt(1, 4))
+                    .withValueSizes(valueSizes),
             new EngineObserver());
     for (SimulatedLoops.Loop each : loops.all) {
       RollCalls loopCache = sessions.isEmpty() ? cache : process.newCache(each::after);
@@ -358,7 +363,8 @@ final class SimulatedRedisPort {
 
     private void submit(List<String> lines) {
       for (String line : lines) {
-        List<ByteString> arguments = RedisText.command(line);
+        List<ByteString> arguments =
+            usesLargeValues ? RedisText.commandWithLargeValues(line) : RedisText.command(line);
         session.submit(new PendingCommand(sessions.getFirst().table().find(arguments), arguments));
         inPipeline = true;
       }

@@ -15,6 +15,7 @@ import dev.flotilla.redis.stream.StreamHeader;
 import dev.flotilla.redis.tree.GroupConsumers;
 import dev.flotilla.redis.tree.PageCache;
 import dev.flotilla.redis.tree.PendingEntries;
+import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.tree.StreamGroups;
 import dev.flotilla.redis.tree.TreeCopy;
 import dev.flotilla.redis.tree.TreeHash;
@@ -32,6 +33,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
@@ -101,7 +103,7 @@ final class StoredTrees implements KeyView {
               .map(scored -> RedisText.of(scored.member()))
               .toList();
       case STREAM -> fieldsOf(TreeStream.open(this, key), name);
-      default -> List.of(RedisText.of(item.value()));
+      default -> List.of(RedisText.of(Objects.requireNonNull(StoredString.get(this, key))));
     };
   }
 

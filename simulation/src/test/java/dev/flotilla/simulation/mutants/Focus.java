@@ -300,6 +300,9 @@ enum Focus {
   /** Large transactions must finish under constant writes. */
   HOT_LARGE(new Script(LargeRuns::hotKeys)),
 
+  /** Values and messages are in overflow pages. */
+  LARGE_VALUES(new Script(LargeRuns::values)),
+
   /** The steps of large transactions come late, and their leases run out. */
   LATE_LARGE(new Script(LargeRuns::lateSteps)),
 

@@ -56,6 +56,19 @@ final class RedisMutants {
                 "CommitPlan",
                 "!version.partsDropped() || !edit.after().isEmpty()",
                 "!edit.after().isEmpty()"),
+        of("overflow-pages-kept", Focus.LARGE_VALUES, "a removed element leaves its overflow pages")
+            .edit("PageStore", "overflow().release(leaf, from, to);", ""),
+        of("overflow-pages-trimmed-unread", Focus.LARGE_VALUES, "a trimmed leaf is not read")
+            .edit("Tree", "parent.height > 1 || mayOverflow", "parent.height > 1"),
+        of("overflow-pages-unversioned", Focus.LARGE_VALUES, "a read mixes versions of a value")
+            .edit("Overflow", "chunkBytes, view.newStamp(),", "chunkBytes, 1,"),
+        of("overflow-root-unmarked", Focus.LARGE_VALUES, "a root hides that it has overflow pages")
+            .edit("Overflow", "store.root.hasOverflow = true;", ""),
+        of("large-message-overtaken", Focus.LARGE_VALUES, "messages pass one that is being read")
+            .edit(
+                "MessageDelivery",
+                "while (currentRead == null && !waiting.isEmpty())",
+                "while (!waiting.isEmpty())"),
         of("parts-outlive-their-key", Focus.BUSY_REDIS, "a deleted key leaves its parts behind")
             .edit(
                 "PartStore",

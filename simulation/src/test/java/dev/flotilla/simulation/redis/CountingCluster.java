@@ -21,6 +21,7 @@ import dev.flotilla.raft.env.SimulatedDisk.Operation;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.log.WalOptions;
 import dev.flotilla.raft.snapshot.SnapshotExchange;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.simulation.world.ClusterPlan;
 import dev.flotilla.simulation.world.Host;
 import dev.flotilla.simulation.world.RouterProcess;
@@ -98,6 +99,7 @@ final class CountingCluster {
             world,
             balancer,
             KvSettings.DEFAULT.maxValueBytes(),
+            ValueSizes.INLINE,
             false,
             SimulatedRedisPort.JobMode.ORDINARY_WITHOUT_FAULTS,
             new SplittableRandom(seed));

@@ -4,6 +4,7 @@ import static dev.flotilla.simulation.BystanderCluster.MILLI;
 
 import dev.flotilla.admission.Presence;
 import dev.flotilla.kv.KvSettings;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.simulation.BystanderCluster;
 import dev.flotilla.simulation.BystanderCluster.Costs;
 import dev.flotilla.simulation.world.Violation;
@@ -45,6 +46,7 @@ public final class OverloadRuns {
             cluster.world,
             cluster.world.balancers().getFirst().process(),
             KvSettings.DEFAULT.maxValueBytes(),
+            ValueSizes.INLINE,
             /* bypassesCache= */ false,
             SimulatedRedisPort.JobMode.ORDINARY_WITHOUT_FAULTS,
             new SplittableRandom(seed));

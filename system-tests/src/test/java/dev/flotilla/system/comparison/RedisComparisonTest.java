@@ -318,6 +318,71 @@ class RedisComparisonTest {
 
   /** Within a pipeline, Flotilla holds a large string as the fragments that its edits produce. */
   @Test
+  void valuesInOverflowPagesAnswerAsRedisDoes() throws IOException {
+    SplittableRandom random = new SplittableRandom(SEED);
+    // V is a large value, O an offset near the end of a chunk, and B the offset of a bit there.
+    List<String> often =
+        List.of(
+            "SETBIT a B 1",
+            "SETBIT b B 1",
+            "SETBIT a B 0",
+            "GETBIT b B",
+            "SETRANGE a O 0123456789",
+            "APPEND b tail",
+            "GETRANGE a O O",
+            "STRLEN b",
+            "BITFIELD b INCRBY u61 B 99 SET i9 B -3",
+            "BITCOUNT b B B BIT",
+            "BITPOS b 1 O",
+            "BITPOS a 0 B B BIT");
+    List<String> once =
+        List.of(
+            "SET a V EX 1000",
+            "BITOP XOR c a b",
+            "BITOP AND d a b",
+            "BITOP NOT e b",
+            "MGET c d e",
+            "INCR a",
+            "PFADD a x",
+            "RENAME c f",
+            "GETDEL f",
+            "HSET h one V two 2",
+            "HSTRLEN h one",
+            "HGETALL h",
+            "RPUSH l 1 V 2",
+            "LPOS l V",
+            "LPOP l 2",
+            "XADD s 1 f V",
+            "XRANGE s - +",
+            "SETRANGE a 536870912 x",
+            "TYPE a");
+    String large = "0123456789abcdefg".repeat(260_000);
+    try (ServerPair servers = connect(2)) {
+      for (String line : once) {
+        List<List<String>> pipeline = new ArrayList<>();
+        for (int i = 0; i <= 8 * ROUNDS; i++) {
+          List<String> words = new ArrayList<>();
+          for (String word :
+              (i == 0 ? line : often.get(random.nextInt(often.size()))).split(" ", -1)) {
+            int offset = (random.nextInt(254, 274) << 14) + random.nextInt(-9, 9);
+            words.add(
+                switch (word) {
+                  case "V" -> large;
+                  case "O" -> "" + offset;
+                  case "B" -> "" + (8 * offset + random.nextInt(8));
+                  default -> word;
+                });
+          }
+          pipeline.add(words);
+        }
+        servers.run(pipeline);
+      }
+      servers.compareKeys("*");
+      servers.assertAgreed(SEED);
+    }
+  }
+
+  @Test
   void aLargeStringIsChangedAsInRedis() throws IOException {
     SplittableRandom random = new SplittableRandom(SEED);
     try (ServerPair servers = connect(2)) {

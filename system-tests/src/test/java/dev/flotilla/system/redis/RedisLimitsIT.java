@@ -150,13 +150,13 @@ final class RedisLimitsIT {
     together(
         16,
         socket -> {
-          socket.write("*3\r\n$3\r\nSET\r\n$5\r\nlarge\r\n$" + (32 << 20) + "\r\n");
+          socket.write("*3\r\n$4\r\nSADD\r\n$5\r\nlarge\r\n$" + (32 << 20) + "\r\n");
           for (int i = 0; i < 32; i++) {
             socket.write(MEBIBYTE);
           }
-          assertThat(socket.write("\r\n").read()).startsWith("-ERR a command may have at most");
-          assertThat(call(socket, "SET", "large", MEBIBYTE.repeat(4) + "x"))
-              .contains("limits.value-bytes");
+          assertThat(socket.write("\r\n").read()).startsWith("-ERR an argument that is no value");
+          assertThat(call(socket, "SADD", "large", MEBIBYTE.repeat(4) + "x"))
+              .contains("fixed limit of 4194304 bytes");
           assertThat(call(socket, "EXISTS", "large")).isEqualTo(":0");
         });
   }

@@ -7,12 +7,14 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.redis.dump.CollectionWriter;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.dump.ValueEncoder;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.AbandonedValueException;
 import dev.flotilla.transfer.CopyReport;
@@ -82,13 +84,22 @@ public final class StoreTarget implements KeyTarget {
     } else if (key.expiresAtMillis() != 0) {
       put.setTtlMillis(Math.max(1, key.expiresAtMillis() - clockMillis.getAsLong()));
     }
+    ValueSizes sizes =
+        ValueSizes.STANDARD.inCluster(ValueLimits.MAX_BYTES, featureLevel >= Levels.V0_7);
     if (key.type() == KeyType.STRING) {
       key.value().read(string -> put.setValue(((Element.Value) string).value()));
-      writes.add(key, put.setRestoredRevision(key.revision()));
-      return;
+      if (put.getValue().size() <= sizes.inlineBytes() || !sizes.allowsLargeValues()) {
+        writes.add(key, put.setRestoredRevision(key.revision()));
+        return;
+      }
     }
     try (ValueEncoder value = new ValueEncoder(key.type(), random, scratch)) {
-      put.setValue(value.finish(read(key, value))).setType(key.type().storedType());
+      value.allow(sizes);
+      if (key.type() == KeyType.STRING) {
+        value.add(new Element.Value(put.getValue()));
+      }
+      put.setValue(value.finish(key.type() == KeyType.STRING ? null : read(key, value)))
+          .setType(value.type().storedType());
       writeCollection(key, put, value);
     } catch (DumpException e) {
       flush();

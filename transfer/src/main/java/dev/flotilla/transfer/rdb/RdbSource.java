@@ -31,12 +31,14 @@ import org.jspecify.annotations.Nullable;
  * cannot be imported.
  */
 public final class RdbSource implements KeySource {
-  /**
-   * Limits a value to the largest size that any cluster accepts, and a consumer group to a third of
-   * the heap.
-   */
+  /** Limits a value to half of the heap, and a consumer group to a third. */
   static final RdbLimits LIMITS =
-      new RdbLimits(ValueLimits.MAX_BYTES, Runtime.getRuntime().maxMemory() / 3);
+      new RdbLimits(
+          Math.clamp(
+              Runtime.getRuntime().maxMemory() / 2,
+              ValueLimits.MAX_BYTES,
+              ValueLimits.MAX_REDIS_BYTES),
+          Runtime.getRuntime().maxMemory() / 3);
 
   private static final int MAX_REPORTED_MODULES = 100;
 
