@@ -34,7 +34,7 @@ record ElementPage(List<Element> elements, @Nullable String next) {
   static List<ByteString> request(
       KeyType type, ByteString key, String from, int count, TreeStream.Id lastId) {
     return switch (type) {
-      case STRING, UNKNOWN -> command("GET", key);
+      case STRING, LARGE_STRING, UNKNOWN -> command("GET", key);
       case LIST -> command("LRANGE", key, from, Long.parseLong(from) + count - 1);
       case ZSET -> command("ZRANGE", key, from, Long.parseLong(from) + count - 1, "WITHSCORES");
       case SET -> command("SSCAN", key, cursor(from), "COUNT", count);
@@ -51,7 +51,7 @@ record ElementPage(List<Element> elements, @Nullable String next) {
   /** Parses the reply to {@link #request} with these arguments. */
   static ElementPage of(KeyType type, Reply reply, String from, int count) {
     return switch (type) {
-      case STRING, UNKNOWN ->
+      case STRING, LARGE_STRING, UNKNOWN ->
           new ElementPage(
               reply instanceof Reply.Null ? List.of() : List.of(new Element.Value(bytes(reply))),
               null);

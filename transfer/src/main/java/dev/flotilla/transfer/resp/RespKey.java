@@ -333,7 +333,7 @@ public final class RespKey {
     Reply size =
         switch (type) {
           case null -> Reply.ZERO;
-          case STRING, UNKNOWN -> Reply.integer(1);
+          case STRING, LARGE_STRING, UNKNOWN -> Reply.integer(1);
           case STREAM -> Reply.integer(stream.length());
           case LIST -> link.tryCall("LLEN", name);
           case SET -> link.tryCall("SCARD", name);
