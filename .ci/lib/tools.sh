@@ -37,7 +37,9 @@ has_tool() {
     has_tool redis-libraries && cmp -s "$CALLER_JARS" "$REDIS_CALLERS/pom.xml" && [[ -x "$REDIS_PY_7/bin/python" ]] &&
       /usr/bin/python3 -c 'import celery' 2>/dev/null
     ;;
-  sentinel-clients) has_tool redis-callers && on_path sidekiq && [[ -x "$CELERY_5_6/bin/celery" ]] ;;
+  sentinel-clients)
+    has_tool redis-callers && on_path sidekiq php && [[ -x "$CELERY_5_6/bin/celery" && -x "$GO_TOOLS/bin/go" && -d "$DEBIAN_UNSTABLE/usr" ]]
+    ;;
   openapi-python) [[ -x "$OPENAPI_PYTHON" ]] ;;
   kube-apiserver) [[ -x "$KUBE_APISERVER" ]] ;;
   s3) [[ -x "$SEAWEEDFS" ]] ;;
@@ -99,6 +101,8 @@ readonly CALLER_JARS=system-tests/src/test/resources/redis/faults/jars.xml
 export REDIS_CALLERS=${REDIS_CALLERS:-$CACHE/redis-callers}
 export REDIS_PY_7=${REDIS_PY_7:-$CACHE/redis-py-7}
 export CELERY_5_6=${CELERY_5_6:-$CACHE/celery}
+export GO_TOOLS=${GO_TOOLS:-$CACHE/go}
+export DEBIAN_UNSTABLE=${DEBIAN_UNSTABLE:-$CACHE/debian-unstable}
 export OPENAPI_PYTHON=${OPENAPI_PYTHON:-$CACHE/openapi-python/bin/python}
 export KUBE_APISERVER=${KUBE_APISERVER:-$CACHE/kubernetes-1.34/bin/kube-apiserver}
 export REDIS_8_SERVER=${REDIS_8_SERVER:-$CACHE/redis-8/bin/redis-server}
@@ -167,8 +171,28 @@ install_redis_callers() {
 # The libraries of docs/develop/sentinel-libraries.md.
 install_sentinel_clients() {
   has_tool redis-callers || install_tool redis-callers || return 1
-  install_packages ruby-sidekiq || return 1
-  [[ -x "$CELERY_5_6/bin/celery" ]] || install_from_conda celery 'celery=5.6' 'redis-py=7.4' 'python=3.13'
+  install_packages ruby-sidekiq php-cli || return 1
+  [[ -x "$CELERY_5_6/bin/celery" ]] || install_from_conda celery 'celery=5.6' 'redis-py=7.4' 'python=3.13' || return 1
+  [[ -x "$GO_TOOLS/bin/go" ]] || install_from_conda go 'go-nocgo=1.26' || return 1
+  [[ -d "$DEBIAN_UNSTABLE/usr" ]] || unpack_go_redis_and_predis
+}
+
+# Debian 12 has no go-redis, and an old Predis. These packages of Debian unstable are only source code, so they are unpacked
+# into the cache, from the machine's own mirror, and not installed.
+unpack_go_redis_and_predis() {
+  local apt="$DEBIAN_UNSTABLE/apt" mirror package
+  # shellcheck disable=SC2016 # a field of apt
+  mirror=$(apt-get indextargets --format '$(REPO_URI)' 'Label: Debian' | head -n 1)
+  mkdir -p "$apt/lists/partial" && : >"$apt/status" || return 1
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror sid main" >"$apt/sources.list"
+  local get=(env -C "$apt" apt-get -q -o "Dir::Etc::SourceList=$apt/sources.list" -o Dir::Etc::SourceParts=/dev/null
+    -o "Dir::State::Lists=$apt/lists" -o "Dir::State::status=$apt/status" -o "Dir::Cache=$apt")
+  run_job 300 "${get[@]}" update &&
+    run_job 300 "${get[@]}" download php-predis golang-github-{redis-go-redis,cespare-xxhash-v2,dgryski-go-rendezvous}-dev || return 1
+  for package in "$apt"/*.deb; do
+    dpkg-deb -x "$package" "$DEBIAN_UNSTABLE" || return 1
+  done
+  ln -sfn . "$DEBIAN_UNSTABLE/usr/share/gocode/src/github.com/redis/go-redis/v9" && rm -rf "$apt"
 }
 
 # The package redis-server would start a service on the port that `flotilla up` wants. Its program is only a link to

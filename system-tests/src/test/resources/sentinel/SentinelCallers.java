@@ -1,17 +1,29 @@
 import io.lettuce.core.pubsub.RedisPubSubAdapter;
+import java.time.Duration;
 import java.util.concurrent.Callable;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import org.redisson.client.codec.StringCodec;
+import org.springframework.data.redis.core.StringRedisTemplate;
 import redis.clients.jedis.JedisPubSub;
 
-/** Lettuce, Jedis and Redisson; see SentinelClients.java. */
+/** Lettuce, Spring Data Redis, Jedis and Redisson; see SentinelClients.java. */
 class SentinelCallers {
   public static void main(String[] arguments) throws Exception {
     String token = System.getenv("TOKEN");
     jedis(token);
     redisson(token);
     lettuce(token);
+    spring(token);
+  }
+
+  static void spring(String token) {
+    var factory = SpringSettings.factory(token);
+    factory.start();
+    var redis = new StringRedisTemplate(factory);
+    var jobs = redis.opsForList();
+    work("spring", () -> jobs.leftPop("jobs:spring", Duration.ofSeconds(2)));
+    write("spring", mark -> redis.opsForSet().add("written:spring", mark), mark -> jobs.rightPush("jobs:spring", mark));
   }
 
   static void lettuce(String token) {

@@ -1,5 +1,5 @@
 <?xml version="1.0" encoding="UTF-8"?>
-<!-- The jars for Callers.java, which .ci/lib/tools.sh fetches. -->
+<!-- The jars for Callers.java and SentinelCallers.java, which .ci/lib/tools.sh fetches. -->
 <project xmlns="http://maven.apache.org/POM/4.0.0">
   <modelVersion>4.0.0</modelVersion>
   <groupId>dev.flotilla</groupId>
@@ -20,6 +20,11 @@
       <groupId>redis.clients</groupId>
       <artifactId>jedis</artifactId>
       <version>7.5.3</version>
+    </dependency>
+    <dependency>
+      <groupId>org.springframework.data</groupId>
+      <artifactId>spring-data-redis</artifactId>
+      <version>4.2.0</version>
     </dependency>
   </dependencies>
 </project>

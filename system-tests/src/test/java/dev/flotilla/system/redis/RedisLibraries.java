@@ -55,6 +55,23 @@ final class RedisLibraries {
     return line(Stream.of("php", PROGRAMS.resolve(program)), arguments);
   }
 
+  static String[] predis(String program) {
+    Path libraries = installed("DEBIAN_UNSTABLE", "debian-unstable", "usr/share/php");
+    return line(Stream.of("php", "-d", "include_path=" + libraries, PROGRAMS.resolve(program)));
+  }
+
+  /** Compiles a program with go-redis from the files in a folder. */
+  static String[] go(Path folder, String... files) {
+    Path libraries = installed("DEBIAN_UNSTABLE", "debian-unstable", "usr/share/gocode");
+    Path go = installed("GO_TOOLS", "go", "bin/go");
+    Path program = folder.resolve("go-program");
+    Stream<Object> environment =
+        Stream.of("env", "-C", folder, "GO111MODULE=off", "CGO_ENABLED=0", "GOPATH=" + libraries);
+    HostTools.run(
+        line(Stream.concat(environment, Stream.of(go, "build", "-o", program)), (Object[]) files));
+    return line(Stream.of(program));
+  }
+
   static String[] node(String program, Object... arguments) {
     Path modules = installed("REDIS_LIBRARIES", "redis-libraries", "node_modules");
     // The program would reconnect forever, so kill it when the thread that started it exits.

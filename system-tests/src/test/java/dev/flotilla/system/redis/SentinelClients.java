@@ -24,8 +24,9 @@ import java.util.stream.Stream;
  *
  * <p>Each library repeatedly takes the time in milliseconds as a mark. It adds the mark to the set
  * {@code written:LIBRARY}, publishes it to its own subscriber, and enqueues it for its own blocked
- * worker. Each success prints {@code LIBRARY wrote|heard|took MARK TIME}. BullMQ and Celery only
- * enqueue. BullMQ keeps its jobs, so they count as its writes.
+ * worker. Each success prints {@code LIBRARY wrote|heard|took MARK TIME}. Spring, go-redis and
+ * Predis do not publish, and BullMQ and Celery only enqueue. BullMQ keeps its jobs, so they count
+ * as its writes.
  */
 final class SentinelClients implements AutoCloseable {
   private static final Path PAGE = Path.of("../docs/develop/sentinel-libraries.md");
@@ -71,6 +72,12 @@ final class SentinelClients implements AutoCloseable {
     start(ALL_ACTIONS, RedisLibraries.sidekiq(file("callers.rb"), "-c", 2), "sidekiq");
     String[] java = RedisLibraries.java(file("SentinelCallers.java"));
     start(ALL_ACTIONS, java, "lettuce", "jedis", "redisson");
+    expectedActions.addAll(List.of("spring wrote", "spring took")); // in the same JVM
+    start(
+        List.of("wrote", "took"),
+        RedisLibraries.go(folder, "callers.go", "settings.go"),
+        "go-redis");
+    start(List.of("wrote", "took"), RedisLibraries.predis(file("callers.php")), "predis");
   }
 
   /** Starts one ioredis, which writes again 10 ms after each reply. */
