@@ -42,9 +42,31 @@ tests:
               summary: A transaction keeps keys of group g1 locked.
               description: >-
                 The oldest lock in g1 is 1m 10s old. Requests for its key wait, and fail at their deadline.
-                Either a large Redis command is still running, or the transaction is stuck.
               runbook_url: docs/operate/runbook.md#flotillalockstuck
       - eval_time: 4m
+        alertname: FlotillaLockStuck
+
+  - name: a large command holds locks in g1 for five minutes, and an ordinary transaction is stuck in g2
+    interval: 1m
+    input_series:
+      - series: flotilla_txn_oldest_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
+        values: 0 10+60x5
+      - series: flotilla_txn_oldest_ordinary_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g1"}
+        values: 0+0x6
+      - series: flotilla_txn_oldest_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g2"}
+        values: 0 10 70 0 0 0 0
+      - series: flotilla_txn_oldest_ordinary_lock_seconds{job="flotilla-node", instance="n1:8081", node="n1", group="g2"}
+        values: 0 10 70 0 0 0 0
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: FlotillaLockStuck
+        exp_alerts:
+          - exp_labels: {severity: warning, group: g2}
+            exp_annotations:
+              summary: A transaction keeps keys of group g2 locked.
+              description: The oldest lock in g2 is 1m 10s old. Requests for its key wait, and fail at their deadline.
+              runbook_url: docs/operate/runbook.md#flotillalockstuck
+      - eval_time: 6m
         alertname: FlotillaLockStuck
 
   - name: one balancer refuses one command, and the other has refused none since its restart

@@ -425,8 +425,13 @@ groups:
 
       # The locks of an abandoned transaction are released within five seconds. Only a leader reports the age, and the minute
       # allows for an election in the primary key's group.
+      # A large Redis command may hold its locks for minutes. Nodes before 0.7 do not tell its locks from the others.
       - alert: FlotillaLockStuck
-        expr: max by (group) (flotilla_txn_oldest_lock_seconds) >= 10
+        expr: >-
+          max by (group) (
+            flotilla_txn_oldest_lock_seconds >= 600
+            or (flotilla_txn_oldest_lock_seconds >= 10 unless flotilla_txn_oldest_ordinary_lock_seconds < 10)
+          )
         for: 1m
         labels:
           severity: warning
@@ -434,7 +439,7 @@ groups:
           summary: A transaction keeps keys of group {{ $labels.group }} locked.
           description: >-
             The oldest lock in {{ $labels.group }} is {{ $value | humanizeDuration }} old. Requests for its key wait, and
-            fail at their deadline. Either a large Redis command is still running, or the transaction is stuck.
+            fail at their deadline.
           runbook_url: docs/operate/runbook.md#flotillalockstuck
 
       # An urgent step waits although none runs; or one step has run for half an hour; or steps keep failing.

@@ -359,6 +359,7 @@ final class KvState extends MovableState implements QuotaGroup {
         slotTable.ownedCount(),
         locks.lockedKeys(),
         locks.decisions().size(),
-        locks.oldestMillis(slotTable::owns));
+        locks.oldestMillis(slotTable::owns),
+        locks.oldestOrdinaryMillis(slotTable::owns));
   }
 }

@@ -411,7 +411,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   @Override
   public Unfinished unfinished() {
     KvStats current = stats;
-    return new Unfinished(current.lockedKeys(), current.decisions(), current.oldestLockMillis());
+    return new Unfinished(
+        current.lockedKeys(),
+        current.decisions(),
+        current.oldestLockMillis(),
+        current.oldestOrdinaryLockMillis());
   }
 
   /** Returns the metrics as of the last applied entry. May be called from any thread. */

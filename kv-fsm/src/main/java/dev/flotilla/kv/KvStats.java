@@ -13,6 +13,7 @@ import dev.flotilla.raft.fsm.AppliedPosition;
  * @param decisions the number of stored commit decisions of two-phase commits
  * @param oldestLockMillis the time on the replicated clock at which the oldest lock in an owned
  *     slot was taken, or 0 if there is none
+ * @param oldestOrdinaryLockMillis the same, without large transactions
  */
 public record KvStats(
     AppliedPosition applied,
@@ -23,4 +24,5 @@ public record KvStats(
     int ownedSlots,
     int lockedKeys,
     int decisions,
-    long oldestLockMillis) {}
+    long oldestLockMillis,
+    long oldestOrdinaryLockMillis) {}

@@ -26,6 +26,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.UnfinishedPage;
 import dev.flotilla.raft.env.SimulatedDisk;
@@ -48,6 +49,20 @@ final class LockLifeTest {
 
   LockLifeTest() {
     source.applyEntry(commit(1, DECIDED, decided, put("{t}anchor", "")), abort(ABORTED));
+  }
+
+  @Test
+  void aLargeTransactionsLocksAreNotOrdinary() {
+    KvReplica replica = KvReplica.owningAll();
+    LargeStep.Builder begin =
+        LargeStep.newBuilder().setKind(LargeStep.Kind.KIND_BEGIN).setAttempt(attempt(0, "large"));
+    assertThat(replica.apply(Command.newBuilder().setLargeStep(begin).build()).getStatus())
+        .isEqualTo(STATUS_OK);
+    assertThat(replica.machine.stats().oldestLockMillis()).isPositive();
+    assertThat(replica.machine.stats().oldestOrdinaryLockMillis()).isZero();
+
+    replica.apply(prepare(DECIDED, put("{t}a", "")));
+    assertThat(replica.machine.stats().oldestOrdinaryLockMillis()).isPositive();
   }
 
   @Test

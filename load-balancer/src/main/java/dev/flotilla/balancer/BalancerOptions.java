@@ -9,6 +9,7 @@ import dev.flotilla.balancer.operator.LocalNodes;
 import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.control.v1.BalancerRecord;
 import io.micrometer.core.instrument.binder.MeterBinder;
@@ -36,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  * @param network existing event loops to share, or null to create new ones
  * @param eventLoops the number of event loops that serve connections; if it exceeds one, {@code
  *     network} is ignored
+ * @param installation decides which remedies the status suggests
  */
 public record BalancerOptions(
     Layout cluster,
@@ -55,4 +57,5 @@ public record BalancerOptions(
     @Nullable String grafana,
     MeterBinder process,
     @Nullable Network network,
-    int eventLoops) {}
+    int eventLoops,
+    Installation installation) {}

@@ -223,6 +223,9 @@ public final class BalancerServer implements AutoCloseable {
                     System::currentTimeMillis))
             .orElse(null);
     ClusterLoad loadCollector = createLoadCollector(router, meta, network, closers);
+    if (membership != null) {
+      loadCollector.setRoster(membership::roster);
+    }
     LoadMetrics.register(loadCollector, router::layout, registry.getPrometheusRegistry());
     // Polls the nodes' status, and streams it to dashboards together with this balancer's request
     // rates and latencies.
@@ -243,6 +246,7 @@ public final class BalancerServer implements AutoCloseable {
     QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(router), environment);
     closers.push(quotas::close);
     clusterWatch.setQuotaSource(quotas::statuses);
+    clusterWatch.setInstallation(options.installation());
     QuotaMetrics.register(registry.getPrometheusRegistry(), quotas::statuses);
     // A site is a data center, and a move is a slot migration.
     SiteMetrics.register(registry.getPrometheusRegistry(), clusterWatch::sites);

@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.control.ring.Ring;
 import dev.flotilla.control.ring.RingGroup;
 import dev.flotilla.net.Network;
@@ -342,7 +343,8 @@ final class BalancerServerTest {
             null,
             _ -> {},
             shared,
-            1));
+            1,
+            Installation.LOCAL));
   }
 
   private void awaitReady(BalancerServer balancer) {

@@ -237,6 +237,10 @@ public final class Network implements AutoCloseable {
     return loops;
   }
 
+  public boolean hasExpiredCertificate() {
+    return credentials != null && credentials.hasExpired();
+  }
+
   public EventLoop nextLoop() {
     return pinnedLoop == null ? loops.next() : pinnedLoop;
   }

@@ -216,6 +216,10 @@ public final class Credentials implements AutoCloseable {
     return current.chain().getFirst().getNotAfter().toInstant();
   }
 
+  public boolean hasExpired() {
+    return clock.instant().isAfter(expires());
+  }
+
   /** Returns when the last of the trusted authorities expires. */
   public Instant authoritiesExpire() {
     return current.authorities().stream()

@@ -3,21 +3,23 @@ package dev.flotilla.control.cluster;
 import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.Finding.Runbook;
+import dev.flotilla.net.ConnectFailure;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Creates the findings (problems with their remedies) about balancers for a cluster's {@link
  * Diagnosis}. All findings are warnings, because the higher severity and the failing exit code of
  * {@code flotilla status} are reserved for a group that accepts no writes.
+ *
+ * @param failures why connections to balancers have failed, by their names, if known
  */
-final class BalancerFindings {
-  private BalancerFindings() {}
-
+record BalancerFindings(Installation installation, Map<String, ConnectFailure> failures) {
   /**
    * Reports the balancers that have failed. Those that stopped gracefully are reported only if none
    * is running.
    */
-  static List<Finding> of(List<BalancerSummary> balancers) {
+  List<Finding> of(List<BalancerSummary> balancers) {
     boolean anyRunning = balancers.stream().anyMatch(BalancerSummary::running);
     return balancers.stream()
         .filter(each -> each.hasFailed() || !anyRunning)
@@ -25,11 +27,18 @@ final class BalancerFindings {
         .toList();
   }
 
-  /**
-   * Builds a warning that names no groups and suggests no shell commands. Braces in a phrase
-   * enclose its singular and plural forms, and the runbook is the documentation of the remedy.
-   */
-  private static Finding finding(BalancerSummary balancer, boolean anyRunning) {
+  private Finding finding(BalancerSummary balancer, boolean anyRunning) {
+    ConnectionFindings connections = new ConnectionFindings(installation);
+    ConnectFailure failure = failures.get(balancer.name());
+    if (failure != null && connections.isNoSignOfAStop(failure)) {
+      return connections.of(balancer.name(), List.of(), failure);
+    }
+    Phrase removal =
+        installation
+            .replaceMachine(balancer.name(), balancer.http())
+            .map(Phrase::plain)
+            .orElse(
+                Phrase.of(", or if {it is|they are} gone for good, see flotilla balancers remove"));
     return new Finding(
         Severity.WARN,
         List.of(),
@@ -37,11 +46,10 @@ final class BalancerFindings {
         Phrase.of("{this balancer is|these balancers are} ")
             .then(balancer.state())
             .then(anyRunning ? "" : ", and no other serves HTTP, Redis or etcd clients"),
-        Phrase.of(
-            anyRunning
-                ? "start {it|them}, or if {it is|they are} gone for good, see flotilla balancers remove"
-                : "start a balancer"),
-        List.of(),
+        Phrase.of(anyRunning ? "start {it|them}" : "start a balancer")
+            .then(installation.whereBalancer(balancer.http()))
+            .then(anyRunning ? removal : Phrase.plain("")),
+        installation.startBalancer(balancer.name(), balancer.http()),
         Runbook.BALANCER_MISSING,
         balancer.sinceMillis());
   }

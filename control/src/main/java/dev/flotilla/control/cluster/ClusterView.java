@@ -236,9 +236,13 @@ public record ClusterView(
     return overview == null ? List.of() : overview.roundTrips();
   }
 
-  /** Returns the cluster's problems and their remedies. */
+  /** Returns the problems of a cluster that runs on this machine, and their remedies. */
   public Diagnosis diagnosis() {
-    return Diagnosis.of(this);
+    return diagnosis(Installation.LOCAL);
+  }
+
+  public Diagnosis diagnosis(Installation installation) {
+    return Diagnosis.of(this, installation, Map.of());
   }
 
   /** Restricts this view to one group; null keeps all groups. */

@@ -7,9 +7,10 @@ import dev.flotilla.control.cluster.ClusterView.Member;
 import dev.flotilla.control.cluster.ClusterView.Node;
 import dev.flotilla.control.cluster.ClusterView.State;
 import dev.flotilla.control.cluster.Finding.Runbook;
-import dev.flotilla.control.health.HealthSummary;
 import dev.flotilla.control.operations.Overview;
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.slot.Slots;
+import dev.flotilla.text.Failures;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.HashSet;
@@ -53,7 +54,6 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
    */
   static final long STUCK_MOVE_SECONDS = 60;
 
-  private static final long RECENT_FAILURE_MILLIS = 5_000;
   private static final int MAX_LISTED_NAMES = 4;
 
   /**
@@ -73,8 +73,14 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     return findings.stream().noneMatch(finding -> finding.severity() == Severity.BAD);
   }
 
-  public static Diagnosis of(ClusterView view) {
-    return new Examination(view).diagnosis();
+  /**
+   * Diagnoses a cluster.
+   *
+   * @param balancerFailures why connections to balancers have failed, by their names, if known
+   */
+  public static Diagnosis of(
+      ClusterView view, Installation installation, Map<String, ConnectFailure> balancerFailures) {
+    return new Examination(view, installation).diagnosis(balancerFailures);
   }
 
   /** Formats names as {@code g1, g2 and g3}, or {@code g1, g2, g3 and 7 more}. */
@@ -90,6 +96,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
   private static final class Examination {
     private final ClusterView view;
+    private final Installation installation;
+    private final ConnectionFindings connections;
+    private final NodeDownFindings down;
 
     /** Finds the nodes that are running, but slow or partly unreachable. */
     private final HealthFindings health;
@@ -99,12 +108,15 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
     /** Stopped nodes already mentioned in a finding about a group. */
     private final Set<Integer> reportedNodes = new HashSet<>();
 
-    Examination(ClusterView view) {
+    Examination(ClusterView view, Installation installation) {
       this.view = view;
+      this.installation = installation;
+      this.connections = new ConnectionFindings(installation);
+      this.down = new NodeDownFindings(view, installation);
       this.health = new HealthFindings(view);
     }
 
-    Diagnosis diagnosis() {
+    Diagnosis diagnosis(Map<String, ConnectFailure> balancerFailures) {
       List<Group> unavailable =
           view.groups().stream()
               .filter(group -> !isWritable(group) && !view.isBootstrapping(group))
@@ -121,9 +133,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         overview.nodes().stream()
             .filter(
                 node -> node.groups().isEmpty() && !node.answers() && node.state().equals("active"))
-            .forEach(this::examineWithoutReplicas);
+            .forEach(this::examineSpare);
       }
-      GroupLocks.listFrom(view).stream().filter(GroupLocks::isStuck).forEach(this::examine);
+      GroupLocks.listFrom(view).forEach(this::examine);
       // Problems that do not affect clients yet, such as overdue backups.
       findings.addAll(MaintenanceFindings.of(view));
       // These cover data centers, storage quotas, and Redis commands that exceeded a limit.
@@ -131,12 +143,27 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       findings.addAll(QuotaFindings.of(view));
       findings.addAll(LimitFindings.of(view));
       findings.addAll(NearlyFullFindings.of(view));
-      findings.addAll(BalancerFindings.of(view.balancers()));
+      findings.addAll(new BalancerFindings(installation, balancerFailures).of(view.balancers()));
       double share = unavailable.stream().mapToInt(Group::slots).sum() / (double) Slots.COUNT;
       Comparator<Finding> worstFirst =
           Comparator.comparing(Finding::severity).reversed().thenComparing(Finding::runbook);
       return new Diagnosis(
-          merged().stream().sorted(worstFirst).toList(), share, conclusion(unavailable, share));
+          merged().stream().map(this::locate).sorted(worstFirst).toList(),
+          share,
+          conclusion(unavailable, share));
+    }
+
+    /** Says where the finding's nodes run, and fits its commands to the installation. */
+    private Finding locate(Finding finding) {
+      List<String> places =
+          view.nodes().stream()
+              .filter(node -> finding.subjects().contains(node.name()))
+              .filter(node -> !finding.remedy().contains(installation.where(node.address())))
+              .map(node -> node.name() + " runs" + installation.where(node.address()))
+              .toList();
+      return finding.with(
+          places.isEmpty() ? "" : " (" + formatList(places, "and") + ")",
+          finding.commands().stream().map(installation::inShell).toList());
     }
 
     private static boolean isWritable(Group group) {
@@ -186,6 +213,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               .filter(group -> !group.acceptsWrites() && !view.isBootstrapping(group))
               .map(Group::name)
               .toList();
+      if (!locks.isStuck(view, !down.isEmpty())) {
+        return;
+      }
       findings.add(
           new Finding(
               Severity.WARN,
@@ -194,8 +224,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Phrase.plain("a transaction has kept keys locked for 10 s or more"),
               down.isEmpty()
                   ? Phrase.of(
-                      "check that {its leader reaches|their leaders reach} the leaders of all other groups,"
-                          + " unless a large Redis command is still running, which can take minutes")
+                          "check that {its leader reaches|their leaders reach} the leaders of all other groups")
+                      .then(
+                          locks.oldestOrdinaryMillis(view).isPresent()
+                              ? ""
+                              : ", unless a large Redis command is still running, which can take minutes")
                   : Phrase.plain(
                       "bring back " + formatList(down, "and") + ", which may have to decide it"),
               List.of(),
@@ -251,7 +284,20 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       Member leader = group.leader();
       Node unreachableLeader =
           leader == null ? health.unreachableLiveLeader(group).orElse(null) : null;
-      if (unreachableLeader != null) {
+      Optional<ConnectFailure> failure =
+          group.voters().stream()
+              .flatMap(member -> connections.failureOf(member.node()).stream())
+              .findFirst()
+              .filter(_ -> shortfall > 0 || unreachableLeader != null);
+      if (failure.isPresent()) {
+        // The findings about the nodes have the commands.
+        add(
+            group,
+            Phrase.plain(group.describeReachableVoters() + ", and a voter " + failure.get().text()),
+            connections.remedy(failure.get()).text(),
+            List.of(),
+            Runbook.NO_LEADER);
+      } else if (unreachableLeader != null) {
         reportedNodes.add(unreachableLeader.id());
         boolean isolatedFromBalancers = health.isIsolatedFromBalancers(unreachableLeader);
         add(
@@ -285,7 +331,13 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       } else if (leader.node().status().getDiskFull()) {
         Phrase cause =
             Phrase.plain("the disk of ").then(ITS_LEADER).then(leader.node().name() + " is full");
-        add(group, cause, FREE_SPACE_REMEDY, List.of(), Runbook.DISK_FULL);
+        String address = leader.node().address();
+        add(
+            group,
+            cause,
+            FREE_SPACE_REMEDY + installation.where(address),
+            installation.diskUsage(address),
+            Runbook.DISK_FULL);
       } else {
         // Why the state machine cannot serve clients, or empty if the leader has applied nothing
         // yet.
@@ -293,7 +345,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
         add(
             group,
             ITS_LEADER.then(leader.node().name() + (reason.isEmpty() ? " begins" : " " + reason)),
-            "wait; if it lasts, look at the log of " + leader.node().name(),
+            "wait; if it lasts, look at the log of " + located(leader.node()),
             List.of(),
             Runbook.NO_LEADER);
       }
@@ -305,11 +357,9 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               .filter(
                   member -> member.state() == State.UNREACHABLE || member.state() == State.FAILED)
               .toList();
-      List<String> down =
-          stopped.stream()
-              .filter(member -> member.state() == State.UNREACHABLE)
-              .map(member -> member.node().name())
-              .toList();
+      List<Node> unreachable =
+          stopped.stream().map(Member::node).filter(node -> !node.answers()).toList();
+      List<String> down = unreachable.stream().map(Node::name).toList();
       String recover =
           "flotilla recover "
               + group.name()
@@ -336,7 +386,10 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
       stopped.forEach(member -> reportedNodes.add(member.node().id()));
       String remedy = startRemedy(stopped, shortfall);
       List<String> commands = new ArrayList<>();
-      down.stream().limit(shortfall).forEach(node -> commands.add("flotilla node " + node));
+      // A local node starts in the foreground. Elsewhere, any of the machines may be gone.
+      unreachable.stream()
+          .limit(installation.kind() == Installation.Kind.LOCAL ? shortfall : Long.MAX_VALUE)
+          .forEach(node -> commands.add(installation.startNode(node.name(), node.address())));
       if (!down.isEmpty()
           && !hasNoCommittedData()
           && view.atMillis() - group.sinceMillis() >= OUTAGE_MILLIS) {
@@ -366,25 +419,35 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
      * Returns a remedy such as {@code start n2 or n4}. The remedy for a failed replica is to
      * restart its node.
      */
-    private static String startRemedy(List<Member> stopped, int needed) {
+    private String startRemedy(List<Member> stopped, int needed) {
       if (needed > 1 && needed < stopped.size()) {
-        List<String> all = stopped.stream().map(member -> member.node().name()).toList();
+        List<String> all = stopped.stream().map(member -> located(member.node())).toList();
         return "start " + needed + " of " + formatList(all, "and");
       }
       List<String> names = new ArrayList<>();
       String verb = "";
       for (Member member : stopped) {
         String next = member.state() == State.FAILED ? "restart " : "start ";
-        names.add((next.equals(verb) ? "" : next) + member.node().name());
+        names.add((next.equals(verb) ? "" : next) + located(member.node()));
         verb = next;
       }
       return formatList(names, needed == 1 ? "or" : "and");
     }
 
+    private String located(Node node) {
+      return node.name() + installation.where(node.address());
+    }
+
     private void examine(Node node) {
       Optional<Finding> healthFinding = health.of(node);
       if (!node.answers()) {
-        healthFinding.ifPresentOrElse(findings::add, () -> examineUnreachable(node));
+        List<String> groups = NodeDownFindings.names(down.groupsOf(node));
+        connections
+            .failureOf(node)
+            .map(failure -> connections.of(node.name(), groups, failure))
+            .or(() -> healthFinding)
+            .or(() -> down.of(node).filter(_ -> !reportedNodes.contains(node.id())))
+            .ifPresent(findings::add);
         return;
       }
       boolean leads =
@@ -396,96 +459,20 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
             node,
             List.of(),
             Phrase.of("{its disk is|their disks are} full"),
-            new Phrase(FREE_SPACE_REMEDY, "free space outside the nodes' folders"),
+            new Phrase(FREE_SPACE_REMEDY, "free space outside the nodes' folders")
+                .then(installation.where(node.address())),
+            installation.diskUsage(node.address()),
             Runbook.DISK_FULL);
       }
       healthFinding.ifPresent(findings::add);
     }
 
-    private void examineUnreachable(Node node) {
-      List<Group> groups =
-          view.groups().stream()
-              .filter(group -> group.member(node.id()).map(Member::voter).orElse(false))
-              .toList();
-      if (groups.isEmpty() || reportedNodes.contains(node.id())) {
-        return;
-      }
-      // A leader's recent contact with the node suggests that the node is alive, and only the
-      // network from here has failed. But if the node has only just stopped responding, that
-      // contact may predate a crash. The id in the status is 0 if the node has never responded.
-      boolean isRecent =
-          node.status().getNode() != 0
-              && view.atMillis() - node.sinceMillis() < RECENT_FAILURE_MILLIS;
-      if (!isRecent && groups.stream().anyMatch(group -> isReachableByLeader(group, node))) {
-        add(
-            node,
-            names(groups),
-            Phrase.plain(node.problem())
-                .then(Phrase.of(" here, but {its leader hears it|their leaders hear them}")),
-            Phrase.plain("check the network from here to " + node.address()),
-            Runbook.NODE_DOWN);
-        return;
-      }
-      List<String> endangered =
-          groups.stream()
-              .filter(group -> group.acceptsWrites() && !toleratesVoterLoss(group))
-              .map(Group::name)
-              .toList();
-      String next =
-          endangered.isEmpty() ? "" : ", and the next loss stops " + formatList(endangered, "and");
-      addDown(node.name(), names(groups), node.problem() + next, unreachableSince(node, groups));
-    }
-
-    /**
-     * Reports an unreachable node that has no replicas. No group lists such a node, so the poll may
-     * know only its address.
-     */
-    private void examineWithoutReplicas(Overview.Node node) {
-      HealthSummary summary = node.health();
-      long since = summary == null ? 0 : summary.sinceMillis();
+    private void examineSpare(Overview.Node node) {
       view.nodes().stream()
           .filter(polled -> polled.id() == node.id() || polled.address().equals(node.address()))
-          .filter(polled -> !polled.answers())
+          .filter(polled -> !polled.answers() && connections.failureOf(polled).isEmpty())
           .findFirst()
-          .ifPresent(polled ->
-              addDown(node.name(), List.of(), polled.problem() + ", and has no replicas", since));
-    }
-
-    /**
-     * Reports a node as down. Removing a node is irreversible, so the suggested command is a dry
-     * run.
-     */
-    private void addDown(String node, List<String> groups, String cause, long sinceMillis) {
-      findings.add(
-          new Finding(
-              Severity.WARN,
-              groups,
-              List.of(node),
-              Phrase.plain(cause),
-              Phrase.plain(
-                  "start " + node + ", or if it is gone for good, see flotilla nodes remove"),
-              List.of("flotilla node " + node, "flotilla nodes remove " + node + " --dry-run"),
-              Runbook.NODE_DOWN,
-              sinceMillis));
-    }
-
-    /** Returns the earlier of a leader's last contact with the node and the first failed poll. */
-    private long unreachableSince(Node node, List<Group> groups) {
-      return groups.stream()
-          .flatMap(group -> group.member(node.id()).stream())
-          .map(Member::sinceContactMillis)
-          .filter(sinceContact -> sinceContact != null && sinceContact < view.atMillis())
-          .mapToLong(sinceContact -> view.atMillis() - sinceContact)
-          .reduce(node.sinceMillis(), Math::min);
-    }
-
-    private static boolean isReachableByLeader(Group group, Node node) {
-      return group.member(node.id()).map(Member::isReachableByLeaderOnly).orElse(false);
-    }
-
-    private static boolean toleratesVoterLoss(Group group) {
-      int voters = group.voters().size();
-      return voters - group.missingVoters().size() - 1 > voters / 2;
+          .ifPresent(polled -> findings.add(down.ofSpare(node, polled)));
     }
 
     private void examineMembers(Group group) {
@@ -496,8 +483,11 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               member.node(),
               List.of(group.name()),
               Phrase.of("{its replica|their replicas} of ")
-                  .then(group.name() + " stopped: " + member.problem()),
-              Phrase.of("save {its log|their logs}, then restart {it|them}"),
+                  .then(group.name() + " stopped: " + Failures.withoutClassNames(member.problem())),
+              Phrase.of("save {its log|their logs}, then restart {it|them}")
+                  .then(installation.where(member.node().address())),
+              installation.restartNode(member.node().name(), member.node().address()).stream()
+                  .toList(),
               Runbook.REPLICA_FAILED);
         } else if (member.node().answers() && !member.state().isActive()) {
           add(
@@ -505,6 +495,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               List.of(group.name()),
               Phrase.of("{it has lost its|they have lost their} data of ").then(group.name()),
               Phrase.of("wait until the leader has sent {it|the data} again"),
+              List.of(),
               Runbook.FOLLOWER_SILENT);
         } else if (lag != null && lag >= LAG_THRESHOLD_ENTRIES && member.node().answers()) {
           add(
@@ -513,6 +504,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Phrase.of("{it is|they are} far behind the leader of ").then(group.name()),
               Phrase.of(
                   "wait; if {it does|they do} not catch up, compare {its disk|their disks} and load with the others"),
+              List.of(),
               Runbook.FOLLOWER_LAGGING);
         }
       }
@@ -529,10 +521,19 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               Phrase.plain(remedy),
               commands,
               runbook,
-              group.sinceMillis()));
+              // Without an answer from any member, now or earlier, the start is unknown.
+              group.members().stream().allMatch(member -> member.node().status().getNode() == 0)
+                  ? 0
+                  : group.sinceMillis()));
     }
 
-    private void add(Node node, List<String> groups, Phrase cause, Phrase remedy, Runbook runbook) {
+    private void add(
+        Node node,
+        List<String> groups,
+        Phrase cause,
+        Phrase remedy,
+        List<String> commands,
+        Runbook runbook) {
       findings.add(
           new Finding(
               Severity.WARN,
@@ -540,7 +541,7 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
               List.of(node.name()),
               cause,
               remedy,
-              List.of(),
+              commands,
               runbook,
               node.answers() ? 0 : node.sinceMillis()));
     }
@@ -571,10 +572,6 @@ public record Diagnosis(List<Finding> findings, double lostShare, String conclus
 
     private static List<String> union(List<String> one, List<String> other) {
       return Stream.concat(one.stream(), other.stream()).distinct().toList();
-    }
-
-    private static List<String> names(List<Group> groups) {
-      return groups.stream().map(Group::name).toList();
     }
   }
 }

@@ -12,8 +12,8 @@ import java.util.List;
  * @param cause the cause, worded for one subject, such as {@code 1 of 3 voters answers}
  * @param remedy the remedy, worded for one subject, such as {@code start n2 or n4}
  * @param ofSeveral the cause and the remedy, worded for several subjects
- * @param commands suggested shell commands, which assume a cluster in {@code ./flotilla-data}; may
- *     be empty
+ * @param commands suggested commands for the operator's shell, without the option {@code
+ *     --cluster}; may be empty
  * @param sinceMillis the estimated wall-clock time at which the problem started
  */
 public record Finding(
@@ -50,6 +50,20 @@ public record Finding(
         remedy.singular(),
         cause.plural() + "; " + remedy.plural(),
         commands,
+        runbook,
+        sinceMillis);
+  }
+
+  /** Returns a copy with other commands, and with a suffix after the remedy. */
+  Finding with(String suffix, List<String> otherCommands) {
+    return new Finding(
+        severity,
+        groups,
+        subjects,
+        cause,
+        remedy + suffix,
+        ofSeveral + suffix,
+        otherCommands,
         runbook,
         sinceMillis);
   }
@@ -97,6 +111,8 @@ public record Finding(
     LIMIT_EXCEEDED("FlotillaLimitExceeded"),
     LIMIT_NEARLY_FULL("FlotillaLimitNearlyFull"),
     BACKUP_OLD("FlotillaBackupOld"),
+    /** A TLS handshake fails. */
+    CERTIFICATE("FlotillaCertificateExpires"),
     /** A periodic background task keeps failing. */
     TASK_FAILING("FlotillaTaskFailing");
 

@@ -6,6 +6,8 @@ import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.OptionalLong;
+import java.util.stream.Stream;
 
 /**
  * A group's outstanding two-phase commit state, as reported by its leader.
@@ -20,6 +22,9 @@ public record GroupLocks(String group, long locks, long decisions, long oldestLo
    * release the locks of a transaction whose coordinator has failed.
    */
   private static final long STUCK_MILLIS = 10_000;
+
+  /** The same for a large transaction: twice the time for which it may read and compute. */
+  private static final long LARGE_STUCK_MILLIS = 600_000;
 
   /**
    * Returns an entry for each group whose leader reports locks or decisions, ordered by lock age,
@@ -43,7 +48,25 @@ public record GroupLocks(String group, long locks, long decisions, long oldestLo
     return found;
   }
 
-  boolean isStuck() {
-    return oldestLockMillis >= STUCK_MILLIS;
+  /**
+   * Returns whether a lock is older than its transaction can explain.
+   *
+   * @param anyGroupDown whether a group that may have to decide a transaction is unavailable
+   */
+  boolean isStuck(ClusterView view, boolean anyGroupDown) {
+    long ordinaryMillis =
+        anyGroupDown ? oldestLockMillis : oldestOrdinaryMillis(view).orElse(oldestLockMillis);
+    return ordinaryMillis >= STUCK_MILLIS || oldestLockMillis >= LARGE_STUCK_MILLIS;
+  }
+
+  /** Returns the age without large transactions, which releases before 0.7 do not report. */
+  OptionalLong oldestOrdinaryMillis(ClusterView view) {
+    return view.groups().stream()
+        .filter(each -> each.name().equals(group))
+        .flatMap(each -> Stream.ofNullable(each.leader()))
+        .map(Member::replica)
+        .filter(ReplicaStatus::hasOldestOrdinaryLockMillis)
+        .mapToLong(ReplicaStatus::getOldestOrdinaryLockMillis)
+        .findFirst();
   }
 }

@@ -1,6 +1,7 @@
 package dev.flotilla.control.cluster;
 
 import dev.flotilla.net.ChannelCache;
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.AdminGrpc;
 import dev.flotilla.proto.admin.v1.AdminGrpc.AdminStub;
@@ -22,6 +23,8 @@ import io.grpc.Deadline;
 import io.grpc.Status;
 import io.grpc.StatusException;
 import io.grpc.stub.StreamObserver;
+import java.net.ConnectException;
+import java.net.NoRouteToHostException;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -33,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 /** A gRPC client of the nodes' admin services, which connects to each node on first use. */
 public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   private final ChannelCache channels;
+  private final Network network;
 
   /**
    * Describes this process to the nodes: its version, the newest feature level (cluster-wide format
@@ -52,6 +56,7 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   public GrpcClusterAdmin(Network network, boolean balancer) {
     String version = GrpcClusterAdmin.class.getPackage().getImplementationVersion();
     this.channels = new ChannelCache(network);
+    this.network = network;
     this.caller =
         Program.newBuilder()
             .setVersion(version == null ? "development" : version)
@@ -78,7 +83,23 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
         .thenApply(call ->
             call.last != null
                 ? new NodeAnswer.Answered(call.last)
-                : new NodeAnswer.Unreachable(call.problem()));
+                : new NodeAnswer.Unreachable(problem(call)));
+  }
+
+  /**
+   * In TLS 1.3 a server checks the client's certificate after the client's handshake has ended, so
+   * a rejection may arrive as a closed connection.
+   */
+  private String problem(Call<?> call) {
+    String problem = call.problem();
+    Throwable cause = call.status.getCause();
+    boolean mayBeRejected =
+        problem.equals(ConnectFailure.OWN_REJECTED.text())
+            || (problem.equals(NodeAnswer.DOWN)
+                && !(cause instanceof ConnectException || cause instanceof NoRouteToHostException));
+    return mayBeRejected && network.hasExpiredCertificate()
+        ? ConnectFailure.OWN_EXPIRED.text()
+        : problem;
   }
 
   @Override
@@ -211,9 +232,13 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
     /** Returns a short description of why no message was received. */
     String problem() {
       return switch (status.getCode()) {
-        case UNAVAILABLE -> "down";
+        case UNAVAILABLE ->
+            Optional.ofNullable(status.getCause())
+                .flatMap(ConnectFailure::of)
+                .map(ConnectFailure::text)
+                .orElse(NodeAnswer.DOWN);
         case INVALID_ARGUMENT -> description();
-        default -> "does not answer";
+        default -> NodeAnswer.TIMED_OUT;
       };
     }
 

@@ -149,8 +149,7 @@ final class HealthFindings {
                 .filter(leader -> leader.id() != 0 && !leader.answers())
                 .filter(leader ->
                     isIsolatedFromBalancers(leader)
-                        // "down" means that the connection failed, as opposed to a timeout.
-                        || (!leader.problem().equals("down")
+                        || (!leader.problem().equals(NodeAnswer.DOWN)
                             && replica.hasSinceLeaderContactMillis()
                             && replica.getSinceLeaderContactMillis() < LEADER_CONTACT_MILLIS)))
         .findFirst();

@@ -12,6 +12,7 @@ import dev.flotilla.proto.admin.v1.BalancerStatus;
 import dev.flotilla.proto.admin.v1.ReplicaStatus;
 import dev.flotilla.proto.health.v1.FailingTask;
 import dev.flotilla.proto.task.Tasks;
+import dev.flotilla.text.Failures;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -275,7 +276,10 @@ final class MaintenanceFindings {
       add(
           process,
           Phrase.of("{its|their} task ")
-              .then(task.getName() + " keeps failing: " + task.getProblem()),
+              .then(
+                  task.getName()
+                      + " keeps failing: "
+                      + Failures.withoutClassNames(task.getProblem())),
           Phrase.of(
               "remove the cause, which {its log shows|their logs show}; the task is repeated"),
           Runbook.TASK_FAILING);

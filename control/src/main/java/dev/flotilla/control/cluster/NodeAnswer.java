@@ -4,6 +4,10 @@ import dev.flotilla.proto.admin.v1.NodeStatus;
 
 /** The result of a status request to a node. */
 public sealed interface NodeAnswer {
+  /** The reason for a connection that was refused or broke. */
+  String DOWN = "down";
+
+  String TIMED_OUT = "does not answer";
 
   record Answered(NodeStatus status) implements NodeAnswer {}
 

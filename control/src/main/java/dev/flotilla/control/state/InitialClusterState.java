@@ -41,8 +41,15 @@ public record InitialClusterState(
    * Returns the transaction that writes the state of a new cluster, unless a state already exists.
    */
   public MetaTransaction bootstrapTransaction() {
+    return bootstrapTransaction(Levels.NEWEST);
+  }
+
+  /** Like {@link #bootstrapTransaction()}, for nodes that support at most the given level. */
+  public MetaTransaction bootstrapTransaction(int level) {
     MetaTransaction transaction = new MetaTransaction().ifRevision(StateKeys.SLOTS, 0);
-    records().forEach((key, record) -> transaction.put(key, record.toByteString()));
+    SortedMap<String, MessageLite> records = records();
+    records.put(StateKeys.FEATURE_LEVEL, LEVEL.toBuilder().setLevel(level).build());
+    records.forEach((key, record) -> transaction.put(key, record.toByteString()));
     return transaction;
   }
 

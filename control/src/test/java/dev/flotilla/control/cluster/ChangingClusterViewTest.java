@@ -15,6 +15,8 @@ import dev.flotilla.proto.control.v1.GroupState;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.control.v1.MovePhase;
 import dev.flotilla.proto.control.v1.NodeState;
+import dev.flotilla.proto.health.v1.HealthMark;
+import dev.flotilla.proto.health.v1.Liveness;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -127,6 +129,29 @@ final class ChangingClusterViewTest {
     ClusterView back = poll().withState(cluster.state);
     assertThat(back.spareNodes()).containsExactly("n4", "n5", "n6");
     assertThat(findingsAbout("n4", back)).isEmpty();
+  }
+
+  @Test
+  void everyObserverDatesANodesFailureAlike() {
+    poll();
+    cluster.down.add(3);
+    poll();
+    HealthMark mark =
+        HealthMark.newBuilder()
+            .setLiveness(Liveness.LIVENESS_SUSPECT)
+            .setSilentSinceMillis(atMillis + 3_000)
+            .build();
+    cluster.apply(new StateChange(cluster.state).put(StateKeys.HEALTH + 3, mark));
+    atMillis += 60_000;
+    ClusterView dashboard = poll().withState(cluster.state);
+    before = ClusterView.EMPTY;
+    ClusterView command = poll().withState(cluster.state);
+
+    for (ClusterView view : List.of(dashboard, command)) {
+      assertThat(findingsAbout("n3", view))
+          .extracting(Finding::sinceMillis)
+          .containsExactly(mark.getSilentSinceMillis());
+    }
   }
 
   @Test

@@ -494,6 +494,25 @@ final class DiagnosisTest {
   }
 
   @Test
+  void aLargeTransactionMayHoldItsLocksForMinutesWhileAllGroupsAreUp() {
+    group(1, 8_192, 1, 2, 3);
+    group(2, 8_192, 3, 4, 5);
+    answer(1, 2, 3, 4, 5);
+    ReplicaStatus.Builder leader = nodes.get(1).getReplicasBuilder(0).setLocks(2);
+    leader.setOldestLockMillis(70_000).setOldestOrdinaryLockMillis(9_999);
+    assertThat(texts()).isEmpty();
+    leader.setOldestOrdinaryLockMillis(10_000);
+    assertThat(texts()).singleElement().asString().doesNotContain("large");
+    leader.setOldestLockMillis(600_000).setOldestOrdinaryLockMillis(0);
+    assertThat(texts()).hasSize(1);
+
+    answer(1, 2, 3);
+    leader = nodes.get(1).getReplicasBuilder(0).setLocks(2);
+    leader.setOldestLockMillis(10_000).setOldestOrdinaryLockMillis(0);
+    assertThat(texts()).anyMatch(text -> text.contains("bring back g2"));
+  }
+
+  @Test
   void failingTasksOfNodesAndBalancersAreNamed() {
     group(1, 1, 1, 2, 3);
     answer(1, 2, 3);

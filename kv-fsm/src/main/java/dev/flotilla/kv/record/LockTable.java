@@ -79,6 +79,7 @@ public final class LockTable {
 
   private int lockedKeys;
   private final NavigableSet<Locks> byAge = new TreeSet<>(BY_AGE);
+  private final NavigableSet<Locks> headersByAge = new TreeSet<>(BY_AGE);
   private final NavigableMap<byte[], Locks> locks = new TreeMap<>(LockTable::compareKeys);
   private final NavigableMap<byte[], DecisionRecord> decisions =
       new TreeMap<>(Arrays::compareUnsigned);
@@ -103,6 +104,7 @@ public final class LockTable {
     ordered = null;
     lockedKeys = 0;
     byAge.clear();
+    headersByAge.clear();
     locks.clear();
     decisions.clear();
     keyBytes = 0;
@@ -153,13 +155,13 @@ public final class LockTable {
     intents.replaceHeader(recordKey, after);
     Locks old = locks.remove(recordKey);
     if (old != null) {
-      byAge.remove(old);
+      headersByAge.remove(old);
     }
     if (after != null) {
       SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(after.lockNumber()).build();
       Locks header = new Locks(recordKey, lock, after.createdAtMillis());
       locks.put(recordKey, header);
-      byAge.add(header);
+      headersByAge.add(header);
     }
     updateLockedSlot(slot);
   }
@@ -280,7 +282,18 @@ public final class LockTable {
 
   /** Returns when the oldest lock in the given slots was taken, or 0 if there is none. */
   public long oldestMillis(IntPredicate slots) {
-    for (Locks held : byAge) {
+    long ordinary = oldestOrdinaryMillis(slots);
+    long large = oldestMillis(headersByAge, slots);
+    return ordinary == 0 || large == 0 ? ordinary + large : Math.min(ordinary, large);
+  }
+
+  /** Like {@link #oldestMillis(IntPredicate)}, without large transactions. */
+  public long oldestOrdinaryMillis(IntPredicate slots) {
+    return oldestMillis(byAge, slots);
+  }
+
+  private static long oldestMillis(NavigableSet<Locks> oldestFirst, IntPredicate slots) {
+    for (Locks held : oldestFirst) {
       if (slots.test(held.lock.getSlot())) {
         return held.preparedAtMillis;
       }

@@ -96,7 +96,7 @@ public final class AccessCommand implements Callable<Integer> {
       name = "enable",
       description = {
         "Requires a token for all requests, and prints one for the superuser root.",
-        "If root's token is lost, see flotilla access recover."
+        "If access is enabled already, nothing changes. If root's token is lost, see flotilla access recover."
       })
   int enable(@Mixin ClientOptions options) {
     return change(options, "Access is enabled.", Json.object("action", "enable"));

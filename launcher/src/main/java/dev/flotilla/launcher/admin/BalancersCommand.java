@@ -7,6 +7,8 @@ import dev.flotilla.launcher.connect.TopologyApi;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.status.BalancerTable;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ProcessCredentials;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -63,9 +65,13 @@ public final class BalancersCommand implements Callable<Integer> {
       return ClusterCommands.readList(
           options.client().get("/api/status"), "balancers", BalancerSummary.class);
     }
+    ClusterConfig config = options.cluster().config();
     try (ClusterConnection cluster =
             new ClusterConnection(
-                options.cluster().config(), STATUS_TIMEOUT, /* stateHash= */ false);
+                config,
+                STATUS_TIMEOUT,
+                /* stateHash= */ false,
+                ProcessCredentials.observer(config));
         ClusterViewFetcher views = new ClusterViewFetcher(cluster, STATUS_TIMEOUT)) {
       return views.fetch().balancers();
     }

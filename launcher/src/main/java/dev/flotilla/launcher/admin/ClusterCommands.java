@@ -4,6 +4,7 @@ import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.BackupTarget;
 import dev.flotilla.control.cluster.ClusterEvent;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.GroupLocks;
 import dev.flotilla.control.cluster.HotSlot;
 import dev.flotilla.control.operations.Overview;
@@ -82,10 +83,13 @@ public interface ClusterCommands {
               .get("/api/status");
       return printBalancerStatus(groups, options);
     }
-    try (ClusterConnection cluster = options.connect(timeout, hash);
+    try (ClusterConnection cluster = options.observe(timeout, hash);
         ClusterViewFetcher views = new ClusterViewFetcher(cluster, Duration.ofSeconds(3))) {
-      // The table suggests commands. Their suffix is the --cluster option, if they need it.
-      ClusterTable table = new ClusterTable(cluster.config(), views.fetch(), hash);
+      ClusterView view = views.fetch();
+      Diagnosis diagnosis =
+          Diagnosis.of(
+              view, cluster.installation(), cluster.probeFailedBalancers(view.balancers()));
+      ClusterTable table = new ClusterTable(cluster.config(), view, diagnosis, hash);
       options.print(
           terminal(), table.document(), table.text(terminal(), options.cluster().commandSuffix()));
       if (cluster.config().isInsecure()) {
@@ -157,7 +161,10 @@ public interface ClusterCommands {
     lines.addAll(QuotaTable.summary(readList(status, "quotas", QuotaStatus.class)));
     readList(status, "hotSlots", HotSlot.class)
         .forEach(hot -> lines.add(terminal().yellow(hot.text())));
-    status.path("findings").forEach(finding -> lines.add(finding.path("text").asString("")));
+    for (JsonNode finding : status.path("findings")) {
+      lines.add(finding.path("text").asString(""));
+      finding.path("commands").forEach(command -> lines.add("  " + command.asString("")));
+    }
     UnaryOperator<String> colour =
         status.path("findings").isEmpty() ? terminal()::green : terminal()::yellow;
     lines.add(
@@ -247,7 +254,7 @@ public interface ClusterCommands {
       throws InterruptedException {
     StateComparison comparison = new StateComparison();
     try (ClusterConnection cluster =
-        options.connect(Duration.ofSeconds(35), /* stateHash= */ true)) {
+        options.observe(Duration.ofSeconds(35), /* stateHash= */ true)) {
       terminal().progress("looking for replicas at the same index");
       comparison.poll(cluster, timeout);
     }
@@ -317,11 +324,16 @@ public interface ClusterCommands {
     boolean serving = true;
     Deque<String> recentEvents = new ArrayDeque<>();
     try (ClusterConnection cluster =
-            options.connect(Duration.ofMillis(900), /* stateHash= */ false);
+            options.observe(Duration.ofMillis(900), /* stateHash= */ false);
         ClusterViewFetcher views = new ClusterViewFetcher(cluster, Duration.ofMillis(900))) {
       for (long polls = 1; count == 0 || polls <= count; polls++) {
         ClusterView view = views.fetch();
-        ClusterTable table = new ClusterTable(cluster.config(), view, /* withHash= */ false);
+        ClusterTable table =
+            new ClusterTable(
+                cluster.config(),
+                view,
+                view.diagnosis(cluster.installation()),
+                /* withHash= */ false);
         serving = table.isServing();
         // The first view contains all events from before the command started.
         List<ClusterEvent> events = polls == 1 ? List.of() : view.events();

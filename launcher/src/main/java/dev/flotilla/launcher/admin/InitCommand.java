@@ -116,9 +116,8 @@ public final class InitCommand implements Callable<Integer> {
   }
 
   /**
-   * Returns a warning if the nodes run different releases. A newer node could then bootstrap the
-   * cluster at a feature level (the cluster-wide format version) that the older nodes do not
-   * support.
+   * Returns a warning if the nodes run different releases. The cluster then gets the feature level
+   * of the oldest.
    */
   static Optional<String> mixedReleasesWarning(ClusterView view) {
     List<String> releases =
@@ -131,7 +130,7 @@ public final class InitCommand implements Callable<Integer> {
     return releases.size() < 2
         ? Optional.empty()
         : Optional.of(
-            "warning: the nodes run the releases %s. The older ones may be unable to join until you upgrade them."
+            "warning: the nodes run the releases %s. The cluster gets only the features of the oldest, until you upgrade it and run flotilla upgrade finalize."
                 .formatted(String.join(" and ", releases)));
   }
 

@@ -92,14 +92,14 @@ public final class MembersCommand implements Callable<Integer> {
               arity = "0..1",
               description = "The group, as in g1. Default: all groups.")
           @Nullable String group) {
-    try (ClusterConnection cluster = options.connect(STATUS_TIMEOUT, /* stateHash= */ false)) {
+    try (ClusterConnection cluster = options.observe(STATUS_TIMEOUT, /* stateHash= */ false)) {
       String groupFilter = group == null ? null : cluster.config().groupNamed(group).name();
       ClusterView view = cluster.fetchView().restrictTo(groupFilter);
       ClusterConfig config = cluster.config();
       // The diagnosis lists the cluster's problems ("findings") with their remedies.
-      Diagnosis diagnosis = view.diagnosis();
+      Diagnosis diagnosis = view.diagnosis(cluster.installation());
       List<?> groups = view.groups().stream().map(each -> document(config, each)).toList();
-      Object document = ClusterTable.document("groups", groups, view);
+      Object document = ClusterTable.document("groups", groups, view, diagnosis);
       options.print(terminal, document, table(config, view.groups()).text(terminal));
       if (!options.json() && !diagnosis.findings().isEmpty()) {
         terminal.line();

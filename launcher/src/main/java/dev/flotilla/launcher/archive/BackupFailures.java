@@ -5,9 +5,9 @@ import dev.flotilla.control.source.SourceException;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.raft.env.DiskFullException;
+import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
-import java.util.Objects;
 
 /**
  * Translates failures of the backup storage or of the cluster into a command's error message and
@@ -22,7 +22,7 @@ public final class BackupFailures {
    * an object is in a cold storage class and cannot be read immediately.
    */
   public static CommandFailure of(IOException failure) {
-    String text = toSentence(Objects.requireNonNullElse(failure.getMessage(), failure.toString()));
+    String text = toSentence(Failures.describe(failure));
     return switch (failure) {
       case SourceException sourceFailure
           when sourceFailure.reason() == SourceException.Reason.UNAVAILABLE ->

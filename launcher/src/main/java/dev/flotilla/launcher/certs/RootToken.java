@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.certs;
 
+import dev.flotilla.balancer.access.AccessRules;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.connect.HttpApi;
@@ -87,7 +88,7 @@ public final class RootToken {
   private static String warning(String problem) {
     return "warning: no token was created, so clients need certificates: "
         + problem
-        + ". To make one: flotilla access enable";
+        + ". To make one: flotilla access recover";
   }
 
   private record Attempt(String token, String problem) {}
@@ -95,6 +96,11 @@ public final class RootToken {
   private static Attempt enableAccessControl(HttpApi balancer) {
     try {
       HttpApi.Response reply = balancer.post("/api/access", Map.of("action", "enable"));
+      if (reply.status() == 200 && !reply.document().hasNonNull("token")) {
+        // Access was enabled before, but that token never reached its file.
+        reply =
+            balancer.post("/api/access", Map.of("action", "add-token", "user", AccessRules.ROOT));
+      }
       return new Attempt(reply.document().path("token").asString(""), reply.detail());
     } catch (CommandFailure e) {
       return new Attempt("", e.text());

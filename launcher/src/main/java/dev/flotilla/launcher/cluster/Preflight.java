@@ -6,6 +6,7 @@ import dev.flotilla.server.config.ClusterConfig.Node;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;
@@ -214,7 +215,11 @@ public final class Preflight {
   public static void requireDiskSpace(Path directory) throws IOException {
     if (!Files.isWritable(directory)) {
       throw CommandFailure.failed(
-          "The data directory " + directory + " cannot be written.",
+          "The data directory "
+              + directory
+              + " cannot be written"
+              + Failures.describeOwner(directory).map(owner -> ": " + owner).orElse("")
+              + ".",
           "Check its owner and permissions, or choose another --data-dir.");
     }
     long free = Files.getFileStore(directory).getUsableSpace();

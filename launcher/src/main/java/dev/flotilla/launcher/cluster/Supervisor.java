@@ -3,6 +3,7 @@ package dev.flotilla.launcher.cluster;
 import static java.nio.file.StandardOpenOption.APPEND;
 import static java.nio.file.StandardOpenOption.CREATE;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.launcher.terminal.Terminal;
@@ -226,7 +227,13 @@ public final class Supervisor implements AutoCloseable {
     }
     if (child == null || commands == null) {
       LOG.warn("event=process-ended name={} pid={}", name, pid);
-      String advice = isNode(name) ? ". Start it again with: flotilla node " + name : "";
+      String advice =
+          isNode(name)
+              ? ". Start it again with: flotilla node "
+                  + name
+                  + " --cluster "
+                  + Installation.quote(directory.path().toString())
+              : "";
       terminal.printErr(terminal.red(label + "ended") + advice);
       return;
     }

@@ -52,6 +52,7 @@ import dev.flotilla.launcher.topology.QuotasCommand;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.Version;
 import dev.flotilla.server.json.Json;
+import dev.flotilla.text.Failures;
 import dev.flotilla.transfer.TransferException;
 import java.io.PrintWriter;
 import java.lang.reflect.Constructor;
@@ -274,12 +275,12 @@ public final class CommandTree {
           case AccessDeniedException denied ->
               CommandFailure.failed(
                   "Permission denied: " + denied.getFile() + ".",
-                  "Run as the owner of its folder, or give this user access to the folder.");
-          default ->
-              CommandFailure.failed(
-                  exception.getClass().getSimpleName()
-                      + (exception.getMessage() == null ? "" : ": " + exception.getMessage()),
-                  "");
+                  Failures.deniedFile(denied)
+                          .flatMap(Failures::describeOwner)
+                          .map(owner -> owner + ". ")
+                          .orElse("")
+                      + "Run as the owner of its folder, or give this user access to the folder.");
+          default -> CommandFailure.failed(Failures.describe(exception), "");
         };
     if (wantsJson(parsed)) {
       terminal.printErr(

@@ -4,12 +4,15 @@ import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.control.cluster.ClusterView;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterConfig.Group;
 import dev.flotilla.server.layout.FileLayout;
+import dev.flotilla.text.Failures;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
@@ -55,9 +58,27 @@ public record BootstrapChecks(
       throw CommandFailure.noQuorum(
           "Nothing was changed: %s needs all nodes running, and there is no answer from %s."
               .formatted(command, String.join(", ", missing)),
-          "Start them with: flotilla node NAME%s; then try again.".formatted(clusterArgument));
+          advice(last));
     }
     return last;
+  }
+
+  /** Says why the nodes cannot be reached or, if that is unknown, how to start them. */
+  private String advice(ClusterView view) {
+    Installation installation = cluster.installation();
+    List<String> causes =
+        view.nodes().stream()
+            .filter(node -> ConnectFailure.withText(node.problem()).isPresent())
+            .map(node -> node.name() + " " + node.problem() + ".")
+            .toList();
+    if (!causes.isEmpty()) {
+      return String.join(" ", causes) + " See: flotilla status" + clusterArgument;
+    }
+    return config.nodes().stream()
+        .filter(node -> view.node(node.id()).filter(ClusterView.Node::answers).isEmpty())
+        .map(node -> installation.startNode(node.name(), node.grpcAddress()))
+        .map(command -> command + (command.startsWith("flotilla ") ? clusterArgument : ""))
+        .collect(Collectors.joining("\n         ", "Start them, and try again:\n         ", ""));
   }
 
   public static boolean isInitialised(ClusterConfig config, ClusterView view) {
@@ -149,7 +170,8 @@ public record BootstrapChecks(
       }
     } catch (CompletionException e) {
       throw CommandFailure.noQuorum(
-          "Nothing was changed: a node stopped answering (" + e.getMessage() + ").", "Try again.");
+          "Nothing was changed: a node stopped answering (" + Failures.describe(e) + ").",
+          "Try again.");
     }
   }
 

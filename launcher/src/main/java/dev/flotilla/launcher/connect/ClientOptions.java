@@ -15,6 +15,7 @@ import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.options.TlsOptions;
 import dev.flotilla.launcher.options.TokenOption;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.ProcessCredentials;
@@ -106,9 +107,12 @@ public final class ClientOptions {
           String.valueOf(e.getMessage()),
           e.reason() == Outcome.Reason.INVALID
               ? HttpApi.LOGIN_ADVICE
-              : "https".equals(balancer.url().getScheme()) && files.isEmpty()
-                  ? "To trust another authority: --ca FILE"
-                  : "Start a cluster with: flotilla up (or say which cluster with --cluster).",
+              : ConnectFailure.of(e)
+                  .map(ConnectErrors::advice)
+                  .orElse(
+                      "https".equals(balancer.url().getScheme()) && files.isEmpty()
+                          ? ConnectErrors.advice(ConnectFailure.UNTRUSTED)
+                          : ConnectErrors.startAdvice(balancer.url())),
           e);
     }
   }

@@ -2,30 +2,43 @@ package dev.flotilla.launcher.connect;
 
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.control.balancers.BalancerSummary;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.GrpcClusterAdmin;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.control.cluster.LayoutRefresh;
 import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.net.ConnectFailure;
 import dev.flotilla.net.Network;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.client.v1.ClusterLayout;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.Installations;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.layout.CurrentLayout;
 import dev.flotilla.tls.Credentials;
 import io.grpc.Deadline;
+import java.io.IOException;
+import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicReference;
+import javax.net.ssl.SSLSocket;
+import javax.net.ssl.SSLSocketFactory;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -42,6 +55,8 @@ public final class ClusterConnection implements AutoCloseable {
    * static. That node may be out of date, and another may still supply a current layout.
    */
   private static final long GRACE_MILLIS = 250;
+
+  private static final int PROBE_MILLIS = 1_000;
 
   private final ClusterConfig fileConfig;
   private final @Nullable Credentials credentials;
@@ -204,6 +219,45 @@ public final class ClusterConnection implements AutoCloseable {
    */
   public ClusterLayout layoutMessage() {
     return layout().message();
+  }
+
+  /**
+   * Tries a TLS handshake with each balancer that counts as down. A running balancer with a bad
+   * certificate cannot renew its lease, and so looks like one that has died.
+   *
+   * @return the failures by the balancers' names
+   */
+  public Map<String, ConnectFailure> probeFailedBalancers(List<BalancerSummary> balancers) {
+    Map<String, ConnectFailure> failures = new ConcurrentHashMap<>();
+    if (credentials != null) {
+      SSLSocketFactory sockets = credentials.sslContext().getSocketFactory();
+      try (ExecutorService probes = Executors.newVirtualThreadPerTaskExecutor()) {
+        balancers.stream()
+            .filter(BalancerSummary::hasFailed)
+            .forEach(balancer ->
+                probes.execute(() ->
+                    HostPort.parse(balancer.http())
+                        .flatMap(address -> handshake(sockets, address))
+                        .ifPresent(failure -> failures.put(balancer.name(), failure))));
+      }
+    }
+    return failures;
+  }
+
+  private static Optional<ConnectFailure> handshake(SSLSocketFactory sockets, HostPort address) {
+    try (SSLSocket socket = (SSLSocket) sockets.createSocket()) {
+      socket.connect(new InetSocketAddress(address.host(), address.port()), PROBE_MILLIS);
+      socket.setSoTimeout(PROBE_MILLIS);
+      socket.startHandshake();
+      return Optional.empty();
+    } catch (IOException e) {
+      return ConnectFailure.of(e);
+    }
+  }
+
+  /** Returns how the cluster was installed, according to the cluster file. */
+  public Installation installation() {
+    return Installations.of(fileConfig);
   }
 
   public GrpcClusterAdmin admin() {

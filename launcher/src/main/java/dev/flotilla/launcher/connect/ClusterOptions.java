@@ -6,6 +6,8 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.options.ClusterOption;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.ClusterConfig;
+import dev.flotilla.server.config.ProcessCredentials;
 import java.time.Duration;
 import picocli.CommandLine.Mixin;
 
@@ -39,7 +41,20 @@ public final class ClusterOptions {
    * @throws CommandFailure if no cluster is running in the data directory
    */
   public ClusterConnection connect(Duration timeout, boolean stateHash) {
-    ClusterConnection connection = new ClusterConnection(cluster.config(), timeout, stateHash);
+    return requireRunning(new ClusterConnection(cluster.config(), timeout, stateHash));
+  }
+
+  /**
+   * Like {@link #connect}, for a command that changes nothing. A server has no admin certificate,
+   * so the command uses that of the server's node.
+   */
+  public ClusterConnection observe(Duration timeout, boolean stateHash) {
+    ClusterConfig config = cluster.config();
+    return requireRunning(
+        new ClusterConnection(config, timeout, stateHash, ProcessCredentials.observer(config)));
+  }
+
+  private ClusterConnection requireRunning(ClusterConnection connection) {
     if (cluster.file().isEmpty()
         && ProcessFile.read(cluster.directory()).isEmpty()
         && connection.fetchView().nodes().stream().noneMatch(ClusterView.Node::answers)) {

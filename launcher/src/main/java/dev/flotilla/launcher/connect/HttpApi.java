@@ -7,12 +7,10 @@ import dev.flotilla.text.OneLine;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
-import java.net.ConnectException;
 import java.net.HttpURLConnection;
 import java.net.SocketTimeoutException;
 import java.net.URI;
 import java.net.URLEncoder;
-import java.net.UnknownHostException;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.HashMap;
@@ -24,7 +22,6 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
-import javax.net.ssl.SSLHandshakeException;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.JsonParser;
@@ -490,21 +487,8 @@ public final class HttpApi {
     }
     try {
       connection.connect();
-    } catch (ConnectException | UnknownHostException e) {
-      throw CommandFailure.failed(
-          "Nothing listens at " + server + ".",
-          "Start a cluster with: flotilla up (or say which cluster with --cluster).",
-          e);
-    } catch (SSLHandshakeException e) {
-      throw CommandFailure.failed(
-          "There is no encrypted connection to " + server + ": " + e.getMessage(),
-          "Nothing was sent. To trust another authority: --ca FILE",
-          e);
     } catch (IOException e) {
-      throw CommandFailure.failed(
-          "There is no connection to %s: %s".formatted(server, e.getMessage()),
-          "Nothing was sent.",
-          e);
+      throw ConnectErrors.of(server, e);
     }
   }
 

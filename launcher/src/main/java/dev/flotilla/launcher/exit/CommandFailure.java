@@ -1,6 +1,7 @@
 package dev.flotilla.launcher.exit;
 
 import dev.flotilla.server.ServerException;
+import dev.flotilla.text.Failures;
 import dev.flotilla.transfer.TransferException;
 import org.jspecify.annotations.Nullable;
 
@@ -85,6 +86,6 @@ public class CommandFailure extends RuntimeException {
   /** Returns the message, or the class name if there is no message. */
   public final String text() {
     String message = getMessage();
-    return message == null ? getClass().getSimpleName() : message;
+    return message == null ? getClass().getSimpleName() : Failures.withoutClassNames(message);
   }
 }

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.local;
 import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.FileOwners;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.cluster.SettingWarnings;
@@ -94,6 +95,7 @@ public final class BalancerCommand implements Callable<Integer> {
         select(clusterOption.withRunningOverrides(set.overrides()));
     Overrides overrides = selection.overrides();
     ClusterConfig cluster = selection.config();
+    FileOwners.SYSTEM.checkBalancer(cluster);
     SettingWarnings.ofBalancer(cluster).forEach(terminal::printErr);
     HostPort listen = cluster.balancer().listen();
     Preflight.requireTlsIfExposed(cluster, Map.of("balancer http", listen));

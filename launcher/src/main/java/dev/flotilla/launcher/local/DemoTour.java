@@ -242,7 +242,8 @@ final class DemoTour {
         fetchView()
             .withBalancers(
                 KnownBalancers.merge(BalancerRoster.EMPTY, /* isCurrent= */ true, config));
-    terminal.line(new ClusterTable(config, view, /* withHash= */ false).text(terminal, ""));
+    terminal.line(
+        new ClusterTable(config, view, view.diagnosis(), /* withHash= */ false).text(terminal, ""));
   }
 
   private HttpApi.Response put(String key, String value) {

@@ -3,6 +3,7 @@ package dev.flotilla.launcher.local;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.FileOwners;
 import dev.flotilla.launcher.cluster.JoiningNode;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
@@ -163,6 +164,10 @@ public final class NodeCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     Overrides explicitOverrides = set.overrides(bootstrap ? List.of("bootstrap=true") : List.of());
     String nodeName = resolveName();
+    if (isLocal()) {
+      // A new node adds itself to the cluster file.
+      FileOwners.SYSTEM.checkLocalCluster(clusterOption.directory());
+    }
     // Inherit the setting overrides of a running "flotilla up", if there is one.
     Overrides overrides = clusterOption.withRunningOverrides(explicitOverrides);
     ClusterConfig cluster = loadConfig(nodeName, overrides);
@@ -256,6 +261,7 @@ public final class NodeCommand implements Callable<Integer> {
 
   private int run(ClusterConfig cluster, ClusterConfig.Node self, Overrides overrides)
       throws IOException, InterruptedException {
+    FileOwners.SYSTEM.checkNode(cluster, self);
     Map<String, HostPort> addresses =
         Map.of("grpc", self.grpc().listen(), "http", self.http().listen());
     Preflight.requireTlsIfExposed(cluster, addresses);

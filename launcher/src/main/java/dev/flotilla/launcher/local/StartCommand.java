@@ -2,6 +2,7 @@ package dev.flotilla.launcher.local;
 
 import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.FileOwners;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
@@ -127,6 +128,7 @@ public final class StartCommand implements Callable<Integer> {
     long startNanos = dependencies.poller().nanoTime();
     up.overrides(); // Fails early if an argument is not KEY=VALUE.
     DataDirectory directory = new DataDirectory(clusterOption.directory());
+    FileOwners.SYSTEM.checkLocalCluster(directory.path());
     // The layout is the cluster's numbers of groups and nodes, and its ports.
     LocalLayout layout = up.layout(directory);
     Path log = directory.path().resolve("logs").resolve(OUTPUT_FILE);

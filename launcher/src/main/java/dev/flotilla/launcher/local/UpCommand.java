@@ -7,6 +7,7 @@ import dev.flotilla.launcher.certs.RootToken;
 import dev.flotilla.launcher.chaos.LocalCluster;
 import dev.flotilla.launcher.cluster.AotTrainingRun;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.FileOwners;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.JvmCluster;
 import dev.flotilla.launcher.cluster.OutOfMemory;
@@ -108,6 +109,7 @@ public final class UpCommand implements Callable<Integer> {
   public Integer call() throws IOException, InterruptedException {
     long startNanos = System.nanoTime();
     DataDirectory directory = new DataDirectory(clusterOption.directory());
+    FileOwners.SYSTEM.checkLocalCluster(directory.path());
     LocalLayout layout = options.layout(directory);
     Overrides overrides = options.overrides();
     try (DirectoryLock _ = directory.lock(DataDirectory.LOCK_TIMEOUT)) {

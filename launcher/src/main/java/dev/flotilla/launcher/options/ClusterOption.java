@@ -1,18 +1,23 @@
 package dev.flotilla.launcher.options;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.DataDirectory;
+import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
+import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.LocalLayout;
 import dev.flotilla.server.config.Overrides;
+import dev.flotilla.text.Failures;
 import java.net.URI;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Option;
 
@@ -23,12 +28,13 @@ import picocli.CommandLine.Option;
 public final class ClusterOption {
   private static final String DEFAULT_DIRECTORY = "flotilla-data";
   private static final String CLUSTER_VARIABLE = "FLOTILLA_CLUSTER";
+  private static final String DEFAULT_BALANCER = "127.0.0.1:" + LocalLayout.BALANCER_PORT;
 
   @Option(
       names = {"-c", "--cluster", "--data-dir"},
       paramLabel = "CLUSTER",
       description =
-          "The cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data.")
+          "The cluster: its data directory, its cluster file, or the URL of a balancer. Default: FLOTILLA_CLUSTER if set, else ./flotilla-data, else /etc/flotilla/cluster.yaml.")
   private @Nullable String cluster;
 
   // --balancer and --config are older options for a URL and a cluster file, which --cluster
@@ -42,13 +48,22 @@ public final class ClusterOption {
   private @Nullable String config;
 
   private final Map<String, String> environment;
+  private final Path installedFile;
+  private final BooleanSupplier isDefaultPortLive;
 
   public ClusterOption() {
     this(System.getenv());
   }
 
   ClusterOption(Map<String, String> environment) {
+    this(environment, Installation.CLUSTER_FILE, () -> HttpProbe.isLiveBalancer(DEFAULT_BALANCER));
+  }
+
+  ClusterOption(
+      Map<String, String> environment, Path installedFile, BooleanSupplier isDefaultPortLive) {
+    this.isDefaultPortLive = isDefaultPortLive;
     this.environment = environment;
+    this.installedFile = installedFile;
   }
 
   /** Returns the cluster that an option or {@code FLOTILLA_CLUSTER} specifies, if any. */
@@ -77,8 +92,38 @@ public final class ClusterOption {
     return configuredValue().orElse(DEFAULT_DIRECTORY);
   }
 
-  private boolean isDefault() {
-    return configuredValue().isEmpty();
+  /** Returns whether nothing names a cluster, and the default directory has none. */
+  private boolean isUnspecified() {
+    return configuredValue().isEmpty()
+        && !Files.exists(Path.of(DEFAULT_DIRECTORY, DataDirectory.CONFIG_NAME));
+  }
+
+  /**
+   * Returns whether the default port belongs to a cluster that is not the installed one, such as
+   * one of {@code flotilla up} in another directory. Commands must not switch from that to
+   * production.
+   */
+  private boolean hasOtherLocalCluster() {
+    if (!isDefaultPortLive.getAsBoolean()) {
+      return false;
+    }
+    ClusterConfig installed = ClusterYaml.read(installedFile, Overrides.none());
+    return installed.security().tls() == null
+        || ConfiguredBalancers.all(installed).stream()
+            .map(each -> each.http().listen())
+            .noneMatch(listen -> listen.isWildcard() && listen.port() == LocalLayout.BALANCER_PORT);
+  }
+
+  /**
+   * Fails for another user's data directory, which would otherwise look as if it had no cluster.
+   */
+  private void requireAccess() {
+    Path directory = Path.of(effectiveValue());
+    if (Files.isDirectory(directory) && !Files.isExecutable(directory)) {
+      throw CommandFailure.failed(
+          "Permission denied: " + Failures.describeOwner(directory).orElse(effectiveValue()) + ".",
+          "Run the command as that user, or name a balancer's URL with --cluster.");
+    }
   }
 
   private boolean isUrl() {
@@ -87,7 +132,7 @@ public final class ClusterOption {
 
   /**
    * Returns the balancer URL if one was given. Falls back to the default local port when the option
-   * is absent and the default directory has no cluster.
+   * is absent, and neither the default directory nor the installed file describes a cluster.
    */
   public Optional<URI> balancer() {
     if (isUrl()) {
@@ -99,13 +144,18 @@ public final class ClusterOption {
     if (explicitValue().isEmpty() && variable.isPresent()) {
       return variable.map(ClusterOption::parseUrl);
     }
-    return isDefault() && !Files.exists(Path.of(DEFAULT_DIRECTORY, DataDirectory.CONFIG_NAME))
-        ? Optional.of(URI.create("http://127.0.0.1:" + LocalLayout.BALANCER_PORT))
+    requireAccess();
+    return isUnspecified() && (!Files.exists(installedFile) || hasOtherLocalCluster())
+        ? Optional.of(URI.create("http://" + DEFAULT_BALANCER))
         : Optional.empty();
   }
 
-  /** Returns the cluster file, if the option specifies one. */
+  /** Returns the cluster file that the option specifies or, on a server, the installed one. */
   public Optional<Path> file() {
+    return isUnspecified() ? Optional.of(installedFile).filter(Files::exists) : specifiedFile();
+  }
+
+  private Optional<Path> specifiedFile() {
     return !isUrl()
             && (effectiveValue().matches(".*\\.(ya?ml|json)")
                 || Files.isRegularFile(Path.of(effectiveValue())))
@@ -119,7 +169,7 @@ public final class ClusterOption {
    * @throws CommandFailure if the option is a URL or a user-maintained cluster file
    */
   public Path directory() {
-    Optional<Path> file = file();
+    Optional<Path> file = specifiedFile();
     if (isUrl() || file.filter(path -> !path.endsWith(DataDirectory.CONFIG_NAME)).isPresent()) {
       throw CommandFailure.usage(
           "This command is for a cluster on this machine: expected its data directory, found "
@@ -127,6 +177,7 @@ public final class ClusterOption {
               + ".",
           "Name it with --cluster.");
     }
+    requireAccess();
     return file.map(path -> path.resolveSibling("")).orElseGet(() -> Path.of(effectiveValue()));
   }
 
@@ -150,6 +201,7 @@ public final class ClusterOption {
               + " is a balancer.",
           "Name the cluster file or the data directory with --cluster.");
     }
+    requireAccess();
     return file()
         .or(() ->
             Optional.of(Path.of(effectiveValue(), DataDirectory.CONFIG_NAME)).filter(Files::exists))
@@ -199,7 +251,7 @@ public final class ClusterOption {
   public String commandSuffix() {
     return explicitValue().isEmpty() || effectiveValue().equals(environment.get(CLUSTER_VARIABLE))
         ? ""
-        : " --cluster " + effectiveValue();
+        : " --cluster " + Installation.quote(effectiveValue());
   }
 
   /**

@@ -1,7 +1,9 @@
 package dev.flotilla.launcher.options;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ProcessCredentials;
+import dev.flotilla.text.Failures;
 import dev.flotilla.tls.CertificateFiles;
 import dev.flotilla.tls.Credentials;
 import dev.flotilla.tls.Pem;
@@ -107,7 +109,7 @@ public final class TlsOptions {
     try {
       return GrpcSslContexts.forClient().trustManager(Pem.certificates(authorities)).build();
     } catch (IOException | IllegalArgumentException e) {
-      throw invalidCaFile(authorities, e.toString());
+      throw invalidCaFile(authorities, Failures.describe(e));
     }
   }
 
@@ -126,10 +128,13 @@ public final class TlsOptions {
       return credentials;
     } catch (IOException e) {
       throw CommandFailure.failed(
-          "There is no usable certificate: " + e.getMessage() + ".",
-          Pem.isAccessDenied(e)
-              ? ProcessCredentials.permissionDeniedAdvice()
-              : "Make one with: flotilla cert create");
+          "There is no usable certificate: " + Failures.describe(e) + ".",
+          files.key().equals(Installation.CLUSTER_FILE.resolveSibling("tls/admin.key"))
+              ? ProcessCredentials.NO_ADMIN_ADVICE
+                  + " Or use a token, and a balancer's URL as --cluster."
+              : Pem.isAccessDenied(e)
+                  ? ProcessCredentials.permissionDeniedAdvice()
+                  : "Make one with: flotilla cert create");
     }
   }
 
@@ -137,7 +142,7 @@ public final class TlsOptions {
     try {
       return Pem.clientContext(caFile);
     } catch (IOException e) {
-      throw invalidCaFile(caFile, e.toString());
+      throw invalidCaFile(caFile, Failures.describe(e));
     }
   }
 

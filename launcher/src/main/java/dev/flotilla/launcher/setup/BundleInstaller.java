@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.setup;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.HostPort;
 import dev.flotilla.server.layout.LayoutFile;
@@ -76,8 +77,8 @@ record BundleInstaller(ServiceHost host, MachineBundle bundle) {
     ClusterMachine machine = bundle.machine();
     Map<String, Map<String, HostPort>> services = new LinkedHashMap<>();
     services.put(
-        "flotilla-node@" + machine.node().name(), listenAddresses(machine.nodeEndpoints()));
-    services.put("flotilla-balancer", listenAddresses(machine.balancer().ports()));
+        Installation.nodeUnit(machine.node().name()), listenAddresses(machine.nodeEndpoints()));
+    services.put(Installation.balancerUnit(), listenAddresses(machine.balancer().ports()));
     return services;
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.setup;
 
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
@@ -25,10 +26,9 @@ final class ClusterFileText {
   private ClusterFileText() {}
 
   /**
-   * Returns the file of a new cluster, with one slot-owning group for every three machines, and one
-   * group for etcd's keys.
+   * Returns the file of a new cluster, with the given slot-owning groups and one for etcd's keys.
    */
-  static String create(String name, List<MachineAddress> addresses) {
+  static String create(String name, List<MachineAddress> addresses, int groups) {
     StringBuilder text =
         new StringBuilder(
             """
@@ -41,13 +41,12 @@ final class ClusterFileText {
             groups:
             """
                 .formatted(name));
-    for (int group = 1; group <= addresses.size() / VOTERS_PER_GROUP; group++) {
-      text.append(
-          "  - {name: g%s, nodes: %s}\n".formatted(group, votersUpTo(group * VOTERS_PER_GROUP)));
-    }
+    List<String> names =
+        IntStream.rangeClosed(1, addresses.size()).mapToObj(id -> "n" + id).toList();
+    text.append(groupEntries(names, groups).indent(2));
     text.append(
         "  - {name: etcd, id: 100, kind: mvcc, nodes: %s}\n"
-            .formatted(votersUpTo(addresses.size())));
+            .formatted(names.subList(names.size() - VOTERS_PER_GROUP, names.size())));
     StringBuilder nodes = new StringBuilder("nodes:\n");
     StringBuilder balancers = new StringBuilder("balancers:\n");
     for (int number = 1; number <= addresses.size(); number++) {
@@ -59,10 +58,57 @@ final class ClusterFileText {
     return text.append(nodes).append(balancers).toString();
   }
 
-  private static List<String> votersUpTo(int last) {
-    return IntStream.rangeClosed(last - VOTERS_PER_GROUP + 1, last)
-        .mapToObj(id -> "n" + id)
-        .toList();
+  /** Gives each group the next three nodes, and starts over after the last node. */
+  private static String groupEntries(List<String> nodes, int groups) {
+    StringBuilder entries = new StringBuilder();
+    for (int group = 0; group < groups; group++) {
+      List<String> voters =
+          IntStream.range(group * VOTERS_PER_GROUP, (group + 1) * VOTERS_PER_GROUP)
+              .map(place -> place % nodes.size())
+              .sorted()
+              .mapToObj(nodes::get)
+              .toList();
+      entries.append("- {name: g%s, nodes: %s}\n".formatted(group + 1, voters));
+    }
+    return entries.toString();
+  }
+
+  /** Replaces the slot-owning groups by the given number of new ones. */
+  static String withGroups(String text, ClusterConfig config, int groups) {
+    List<String> nodes = config.nodes().stream().map(ClusterConfig.Node::name).toList();
+    MatchResult first = entries(text, "groups").getFirst();
+    String rest = text;
+    for (ClusterConfig.Group old : config.groups(GroupKind.KV)) {
+      rest = remove(rest, "groups", old.name());
+    }
+    String added = groupEntries(nodes, groups).indent(first.group(1).length()).stripTrailing();
+    return rest.substring(0, first.start()) + "\n" + added + rest.substring(first.start());
+  }
+
+  /**
+   * Deletes a node. In each group that lists it, the last of the other nodes that the group lacks
+   * takes its place, so that the file can still found a cluster, as for a restore.
+   */
+  static String removeNode(String text, String node, List<String> others) {
+    StringBuilder edited = new StringBuilder(remove(text, "nodes", node));
+    for (MatchResult group : entries(edited.toString(), "groups").reversed()) {
+      String entry = group.group();
+      String replaced =
+          others.reversed().stream()
+              .filter(other -> !Pattern.compile(word(other)).matcher(entry).find())
+              .findFirst()
+              .map(successor -> entry.replaceAll(word(node), successor))
+              .orElseGet(() ->
+                  entry.replaceFirst(
+                      "%1$s *, *|, *%1$s|\\R *- *%1$s".formatted("[\"']?" + word(node) + "[\"']?"),
+                      ""));
+      edited.replace(group.start(), group.end(), replaced);
+    }
+    return edited.toString();
+  }
+
+  private static String word(String name) {
+    return "(?<![\\w.-])" + Pattern.quote(name) + "(?![\\w.-])";
   }
 
   private static String entry(String name, MachineAddress address, Map<String, Integer> ports) {

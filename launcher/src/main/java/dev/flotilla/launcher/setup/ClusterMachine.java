@@ -11,10 +11,7 @@ import java.util.TreeMap;
  * balancer with the same number, such as n1 and b1.
  */
 record ClusterMachine(ClusterConfig.Node node, ClusterConfig.NamedBalancer balancer) {
-  /**
-   * Returns the machines in the cluster file, excluding removed ones. A removed machine has no
-   * balancer entry, but its node entry remains because groups refer to it.
-   */
+  /** Returns the machines in the cluster file. A node without its balancer is not one. */
   static List<ClusterMachine> all(ClusterConfig config) {
     return config.nodes().stream()
         .flatMap(node ->

@@ -16,7 +16,6 @@ import dev.flotilla.proto.client.v1.KnownNode;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.FileLayout;
 import java.io.IOException;
-import java.nio.file.Files;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -59,7 +58,7 @@ record ClusterSteps(
           "the users of this cluster are in the file of balancer.access.",
           "Initialise it with: flotilla init");
     }
-    boolean isRerun = InitialUsers.NAMES.stream().map(users::tokenFile).anyMatch(Files::exists);
+    boolean isRerun = directory.isFinished();
     if (isRerun) {
       requireData(config, timeout);
     }
@@ -69,7 +68,9 @@ record ClusterSteps(
       throw new CommandFailure(
           e.exitCode(),
           e.text(),
-          e.exitCode() == ExitCode.NO_QUORUM ? CHECK_MACHINES_ADVICE : e.advice(),
+          e.exitCode() == ExitCode.NO_QUORUM
+              ? CHECK_MACHINES_ADVICE + "\n       " + e.advice()
+              : e.advice(),
           e);
     }
     // The users are stored in the metadata group ("meta"), whose members FileLayout takes from the

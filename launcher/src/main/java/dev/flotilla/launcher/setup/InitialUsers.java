@@ -35,6 +35,10 @@ final class InitialUsers {
   }
 
   Path tokenFile(String user) {
+    return tokenFile(directory, user);
+  }
+
+  static Path tokenFile(Path directory, String user) {
     return directory.resolve(user + ".token");
   }
 

@@ -4,6 +4,7 @@ import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.HostPort;
 import io.netty.util.NetUtil;
 import java.net.InetAddress;
+import java.util.List;
 import java.util.Locale;
 import java.util.regex.Pattern;
 
@@ -15,17 +16,28 @@ import java.util.regex.Pattern;
 record MachineAddress(String host) {
   private static final Pattern HOST_NAME =
       Pattern.compile("(?=.{1,200}$)([a-z0-9]([a-z0-9-]*[a-z0-9])?\\.)*[a-z]([a-z0-9-]*[a-z0-9])?");
+  private static final Pattern SEPARATOR = Pattern.compile("[\\s\\uFEFF]+");
 
   MachineAddress {
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(host);
     host = literal == null ? host.toLowerCase(Locale.ROOT) : NetUtil.toAddressString(literal);
   }
 
+  /** Parses arguments that may come from a file, with its line ends and byte order mark. */
+  static List<MachineAddress> parseAll(List<String> arguments) {
+    return arguments.stream()
+        .flatMap(SEPARATOR::splitAsStream)
+        .filter(text -> !text.isEmpty())
+        .map(MachineAddress::parse)
+        .toList();
+  }
+
   /**
    * Parses and validates a command-line argument without resolving it, because a name may not be in
    * DNS yet.
    */
-  static MachineAddress parse(String text) {
+  static MachineAddress parse(String argument) {
+    String text = argument.strip();
     MachineAddress address = new MachineAddress(text);
     InetAddress literal = NetUtil.createInetAddressFromIpAddressString(address.host);
     if (literal == null && !HOST_NAME.matcher(address.host).matches()) {

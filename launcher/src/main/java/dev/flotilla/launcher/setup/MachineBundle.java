@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.setup;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.connect.BootstrapChecks;
 import dev.flotilla.launcher.exit.CommandFailure;
@@ -31,7 +32,7 @@ import java.util.zip.ZipOutputStream;
  * @param files the contents of the files, keyed by path relative to {@code /etc/flotilla}
  */
 record MachineBundle(ClusterConfig config, ClusterMachine machine, Map<String, String> files) {
-  static final Path DIRECTORY = Path.of("/etc/flotilla");
+  static final Path DIRECTORY = Installation.CLUSTER_FILE.resolveSibling("");
   static final String CLUSTER_FILE = "cluster.yaml";
   static final String CA_FILE = "tls/ca.crt";
   static final String CRL_FILE = "tls/ca.crl";

@@ -1,12 +1,15 @@
 package dev.flotilla.launcher.setup;
 
 import dev.flotilla.balancer.access.AccessRules;
+import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.launcher.exit.ExitCode;
 import dev.flotilla.launcher.options.OptionConverters;
 import dev.flotilla.launcher.options.OutputOption;
 import dev.flotilla.launcher.terminal.Terminal;
+import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.text.TextFile;
 import java.io.IOException;
@@ -93,18 +96,35 @@ public final class SetupCommand implements Runnable {
               names = "--name",
               paramLabel = "NAME",
               description = "The cluster's name, which cannot change later. Default: production.")
-          @Nullable String name)
+          @Nullable String name,
+      @Option(
+              names = "--groups",
+              paramLabel = "N",
+              description =
+                  "The number of groups that share the keys, from 1 to 99. Choose one for every two cores of all machines. A rerun can change it until setup finish. Default: one for every three machines.")
+          @Nullable Integer groups)
       throws IOException {
     SetupDirectory directory = options.directory();
-    directory.create(
-        name,
-        addresses == null ? List.of() : addresses.stream().map(MachineAddress::parse).toList());
+    List<String> given = addresses == null ? List.of() : addresses;
+    directory.create(name, MachineAddress.parseAll(given), groups);
+    if (given.stream().anyMatch(address -> address.contains("\r"))) {
+      terminal.printErr(
+          "warning: the addresses have Windows line ends, which ssh will not accept. Remove them with: tr -d '\\r'");
+    }
+    int machines = ClusterMachine.all(directory.config()).size();
+    boolean hasDefaultGroups =
+        groups == null
+            && !directory.isFinished()
+            && directory.groups() == GroupCount.byDefault(machines);
     return printBundles(
         options,
         directory.writeBundles(),
         "Wrote the bundles of "
             + directory.file()
-            + ". Keep that directory private, and back it up.",
+            + ". Keep that directory private, and back it up."
+            + (hasDefaultGroups
+                ? System.lineSeparator() + GroupCount.advice(machines, directory.groups())
+                : ""),
         "If the cluster is new, then run: flotilla setup finish --cluster " + directory.file());
   }
 
@@ -139,6 +159,7 @@ public final class SetupCommand implements Runnable {
       throw CommandFailure.failed(
           "Cannot read " + file + ": " + TextFile.describeFailure(e) + ".", "", e);
     }
+    boolean isNew = !Files.exists(Installation.CLUSTER_FILE);
     // The result names the processes that still run with the previous cluster file.
     List<String> outdated =
         new BundleInstaller(new SystemdHost(), bundle).install(behindNat, newAuthority);
@@ -160,7 +181,22 @@ public final class SetupCommand implements Runnable {
               + String.join(" and ", outdated)
               + "; adding or removing a machine needs no restart.");
     }
+    if (isNew && !output.json()) {
+      adviseOnGroups(bundle.config());
+    }
     return ExitCode.DONE;
+  }
+
+  /** Only a machine of the cluster knows how many cores it has. */
+  private void adviseOnGroups(ClusterConfig config) {
+    int machines = ClusterMachine.all(config).size();
+    int groups = config.groups(GroupKind.KV).size();
+    int cores = Runtime.getRuntime().availableProcessors();
+    if (groups == GroupCount.byDefault(machines)) {
+      terminal.printErr(
+          "note: %d machines with %d cores should have %d groups, and the file has %d. For a new cluster, see flotilla setup create --groups."
+              .formatted(machines, cores, GroupCount.recommended(machines, cores), groups));
+    }
   }
 
   @Command(
@@ -233,7 +269,7 @@ public final class SetupCommand implements Runnable {
       throws IOException, InterruptedException {
     SetupDirectory directory = options.directory();
     MachineAddress address = MachineAddress.parse(given);
-    if (directory.node(address).isEmpty()) {
+    if (!directory.knows(address)) {
       throw CommandFailure.notFound(
           directory.file() + " has no machine with the address " + address + ".",
           "See: flotilla nodes");
@@ -242,6 +278,8 @@ public final class SetupCommand implements Runnable {
     if (machine.isPresent()) {
       clusterSteps(options).remove(machine.get());
       directory.remove(machine.get());
+    } else {
+      directory.removeNode(address);
     }
     return printBundles(
         options,

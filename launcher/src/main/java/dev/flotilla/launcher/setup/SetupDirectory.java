@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.setup;
 
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.certs.CertificateNames;
 import dev.flotilla.launcher.connect.BootstrapChecks;
@@ -17,9 +18,12 @@ import java.nio.file.Path;
 import java.time.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,6 +35,7 @@ final class SetupDirectory {
   private static final String DEFAULT_NAME = "production";
   private static final int MAX_MACHINES = 99;
   private static final Duration CERTIFICATE_LIFETIME = Duration.ofDays(365);
+  private static final Pattern REMOVED_LINE = Pattern.compile("(?m)^n(\\d{1,5}) (\\S+)$");
 
   private final Path file;
   private final CertificateDirectory certificates;
@@ -97,15 +102,23 @@ final class SetupDirectory {
   }
 
   /**
-   * Writes the cluster file if it does not exist. An existing file is never replaced, and must
-   * match the arguments.
+   * Writes the cluster file if it does not exist. An existing file must match the arguments, except
+   * that its groups may change until the cluster is initialised.
    */
-  void create(@Nullable String name, List<MachineAddress> addresses) throws IOException {
+  void create(@Nullable String name, List<MachineAddress> addresses, @Nullable Integer groups)
+      throws IOException {
+    if (groups != null && (groups < 1 || groups > GroupCount.MAX)) {
+      throw CommandFailure.usage(
+          "--groups: expected 1 to %s, found %s.".formatted(GroupCount.MAX, groups), "");
+    }
     if (Set.copyOf(addresses).size() < addresses.size()) {
       throw CommandFailure.usage("An address is given twice.", "Each machine needs its own.");
     }
     if (Files.exists(file) || addresses.isEmpty()) {
       requireMatchesFile(name, addresses);
+      if (groups != null && groups != groups()) {
+        changeGroups(groups);
+      }
     } else if (certificates.hasAuthority()) {
       throw BootstrapChecks.preconditionFailed(
           tlsDirectory() + " has the certificates of an earlier cluster file.",
@@ -119,8 +132,32 @@ final class SetupDirectory {
       throw CommandFailure.usage(
           "--name: expected letters, digits, dots and dashes, found " + name + ".", "");
     } else {
-      save(ClusterFileText.create(name == null ? DEFAULT_NAME : name, addresses));
+      save(
+          ClusterFileText.create(
+              name == null ? DEFAULT_NAME : name,
+              addresses,
+              groups == null ? GroupCount.byDefault(addresses.size()) : groups));
     }
+  }
+
+  /** Returns the number of slot-owning groups in the cluster file. */
+  int groups() throws IOException {
+    return config().groups(GroupKind.KV).size();
+  }
+
+  /** Returns whether {@code flotilla setup finish} has run in this directory. */
+  boolean isFinished() {
+    return InitialUsers.NAMES.stream()
+        .anyMatch(user -> Files.exists(InitialUsers.tokenFile(tlsDirectory(), user)));
+  }
+
+  private void changeGroups(int groups) throws IOException {
+    if (isFinished()) {
+      throw BootstrapChecks.preconditionFailed(
+          "the cluster is initialised, so its file no longer decides its groups.",
+          "To add a group, see: flotilla groups add --help");
+    }
+    save(ClusterFileText.withGroups(TextFile.read(file), config(), groups));
   }
 
   private void requireMatchesFile(@Nullable String name, List<MachineAddress> addresses)
@@ -142,8 +179,30 @@ final class SetupDirectory {
         .findFirst();
   }
 
-  /** Returns the node at an address, even if its machine has been removed. */
-  Optional<ClusterConfig.Node> node(MachineAddress address) throws IOException {
+  /** Returns whether the cluster has or had a machine at the address. */
+  boolean knows(MachineAddress address) throws IOException {
+    return node(address).isPresent() || removedNodes().containsKey(address);
+  }
+
+  /** Returns the ids of the removed nodes, which no machine at another address may get. */
+  private Map<MachineAddress, Integer> removedNodes() throws IOException {
+    Map<MachineAddress, Integer> removed = new HashMap<>();
+    if (Files.exists(removedFile())) {
+      REMOVED_LINE
+          .matcher(TextFile.read(removedFile()))
+          .results()
+          .forEach(line ->
+              removed.put(new MachineAddress(line.group(2)), Integer.valueOf(line.group(1))));
+    }
+    return removed;
+  }
+
+  private Path removedFile() {
+    return file.resolveSibling("removed.txt");
+  }
+
+  /** Returns the node at an address. Release 0.6 left the nodes of removed machines in the file. */
+  private Optional<ClusterConfig.Node> node(MachineAddress address) throws IOException {
     return config().nodes().stream()
         .filter(node -> ClusterMachine.addressOf(node).equals(address))
         .findFirst();
@@ -158,8 +217,12 @@ final class SetupDirectory {
       ClusterConfig config = config();
       ClusterMachine template = ClusterMachine.all(config).getLast();
       Optional<ClusterConfig.Node> previousNode = node(address);
+      Map<MachineAddress, Integer> removed = removedNodes();
+      int highest = removed.values().stream().reduce(config.nodes().getLast().id(), Math::max);
       int number =
-          previousNode.map(ClusterConfig.Node::id).orElse(config.nodes().getLast().id() + 1);
+          previousNode
+              .map(ClusterConfig.Node::id)
+              .orElse(removed.getOrDefault(address, highest + 1));
       String text = TextFile.read(file);
       if (previousNode.isEmpty()) {
         text = ClusterFileText.add(text, "nodes", "n" + number, address, template.nodeEndpoints());
@@ -175,7 +238,7 @@ final class SetupDirectory {
     return machine(address).orElseThrow();
   }
 
-  /** Revokes a machine's certificates, and removes its balancer from the cluster file. */
+  /** Revokes a machine's certificates, and removes the machine from the cluster file. */
   void remove(ClusterMachine machine) throws IOException {
     String text =
         ClusterFileText.remove(TextFile.read(file), "balancers", machine.balancer().name());
@@ -188,6 +251,22 @@ final class SetupDirectory {
       }
     }
     Files.deleteIfExists(bundle(machine));
+    save(text);
+    removeNode(machine.address());
+  }
+
+  /** Removes the node of a machine whose balancer is removed already, if the file has that node. */
+  void removeNode(MachineAddress address) throws IOException {
+    ClusterConfig.Node node = node(address).orElse(null);
+    if (node == null) {
+      return;
+    }
+    List<String> others =
+        ClusterMachine.all(config()).stream().map(machine -> machine.node().name()).toList();
+    String text = ClusterFileText.removeNode(TextFile.read(file), node.name(), others);
+    String earlier = Files.exists(removedFile()) ? TextFile.read(removedFile()) : "";
+    PrivateFile.write(
+        removedFile(), earlier + "n" + node.id() + " " + address + "\n", PrivateFile.PUBLIC);
     save(text);
   }
 

@@ -1,5 +1,6 @@
 package dev.flotilla.launcher.setup;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.Poller;
 import dev.flotilla.launcher.cluster.Preflight;
 import dev.flotilla.launcher.connect.BootstrapChecks;
@@ -49,7 +50,9 @@ final class SystemdHost implements ServiceHost {
           "only root can install a bundle.", "Repeat the command with sudo.");
     }
     try {
-      return tls.getFileSystem().getUserPrincipalLookupService().lookupPrincipalByName("flotilla");
+      return tls.getFileSystem()
+          .getUserPrincipalLookupService()
+          .lookupPrincipalByName(Installation.SERVICE_USER);
     } catch (UserPrincipalNotFoundException e) {
       throw BootstrapChecks.preconditionFailed(
           "this machine has no user flotilla.", INSTALL_ADVICE);

@@ -43,10 +43,11 @@ public final class ClusterTable {
   /** Whether to show the hash by which replicas' states are compared. */
   private final boolean withHash;
 
-  public ClusterTable(ClusterConfig config, ClusterView view, boolean withHash) {
+  public ClusterTable(
+      ClusterConfig config, ClusterView view, Diagnosis diagnosis, boolean withHash) {
     this.config = config;
     this.view = view;
-    this.diagnosis = view.diagnosis();
+    this.diagnosis = diagnosis;
     this.withHash = withHash;
   }
 
@@ -241,9 +242,15 @@ public final class ClusterTable {
     for (Finding finding : diagnosis.findings()) {
       boolean isBad = finding.severity() == Severity.BAD;
       lines.add(isBad ? terminal.red(finding.text()) : terminal.yellow(finding.text()));
-      finding.commands().forEach(command -> lines.add("  " + command + clusterArguments));
+      finding
+          .commands()
+          .forEach(command ->
+              lines.add(
+                  "  " + command + (command.startsWith("flotilla ") ? clusterArguments : "")));
       String since =
-          finding.sinceMillis() == 0 ? "" : "since " + formatTime(finding.sinceMillis()) + ", ";
+          finding.sinceMillis() == 0
+              ? ""
+              : String.format(Locale.ROOT, "since %tT %<tZ, ", finding.sinceMillis());
       lines.add(
           terminal.dim("  " + since + "docs/operate/runbook.md: " + finding.runbook().heading()));
     }
@@ -270,7 +277,7 @@ public final class ClusterTable {
 
   public Map<String, @Nullable Object> document() {
     Map<String, @Nullable Object> document =
-        document("nodes", rows().stream().map(this::document).toList(), view);
+        document("nodes", rows().stream().map(this::document).toList(), view, diagnosis);
     Overview overview = view.overview();
     if (overview != null) {
       document.put("progress", overview.progress());
@@ -297,14 +304,14 @@ public final class ClusterTable {
    * findings.
    */
   public static Map<String, @Nullable Object> document(
-      String name, List<?> list, ClusterView view) {
+      String name, List<?> list, ClusterView view, Diagnosis diagnosis) {
     List<String> leaderless =
         view.groups().stream()
             .filter(group -> group.leader() == null && !view.isBootstrapping(group))
             .map(Group::name)
             .toList();
     List<?> findings =
-        view.diagnosis().findings().stream()
+        diagnosis.findings().stream()
             .map(finding ->
                 Json.object(
                     "severity", finding.severity().text(),

@@ -35,6 +35,9 @@ final class AccessRecoveryTest {
       token("access", "add-user", "ann", "-c", url, "--timeout", "2m");
       String lost = token("access", "enable", "-c", url);
       assertThat(new CommandRun().run("access", "enable", "-c", url)).isNotZero();
+      CommandRun again = new CommandRun();
+      assertThat(again.run("access", "enable", "-c", url, "--token-file", lost)).isZero();
+      assertThat(again.out()).contains("Access is enabled").doesNotContain("FLOTILLA_TOKEN");
 
       String found = token("access", "recover", "-c", data.resolve("flotilla.yaml").toString());
 

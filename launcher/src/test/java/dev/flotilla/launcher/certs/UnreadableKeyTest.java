@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -47,6 +48,17 @@ class UnreadableKeyTest {
       assertThat(run(command))
           .contains(".key: permission denied", "Keep the file")
           .doesNotContain("cert create");
+    }
+  }
+
+  @Test
+  void aDataDirectoryThatCannotBeEnteredIsNotTakenForAnEmptyOne() throws Exception {
+    Files.createFile(Files.createDirectory(temp.resolve("tls")).resolve("admin.key"));
+    Files.setPosixFilePermissions(temp, Set.of());
+    try {
+      assertThat(run(List.of("stop"))).contains("Permission denied", "belongs to");
+    } finally {
+      Files.setPosixFilePermissions(temp, PosixFilePermissions.fromString("rwx------"));
     }
   }
 

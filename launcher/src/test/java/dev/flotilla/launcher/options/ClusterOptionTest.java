@@ -49,6 +49,28 @@ final class ClusterOptionTest {
   }
 
   @Test
+  void aServersClusterFileIsTheDefaultExceptForLocalClusters(@TempDir Path etc) throws Exception {
+    Path installed =
+        Files.writeString(
+            etc.resolve("cluster.yaml"),
+            """
+            cluster: shop
+            tls: tls
+            groups: [{name: g1, nodes: [n1]}]
+            nodes: [{name: n1, grpc: "127.0.0.1:7001"}]
+            """);
+    ClusterOption plain = new ClusterOption(Map.of(), installed, () -> false);
+    assertThat(plain.balancer()).isEmpty();
+    assertThat(plain.config().clusterId()).isEqualTo("shop");
+    assertThat(plain.directory()).isEqualTo(Path.of("flotilla-data"));
+
+    assertThat(new ClusterOption(Map.of(), installed, () -> true).balancer())
+        .as("another cluster has the default port")
+        .isPresent();
+    assertThat(new ClusterOption(EARLIER, installed, () -> false).file()).isEmpty();
+  }
+
+  @Test
   void aCommandForTheLocalClusterRefusesABalancer() {
     assertThatThrownBy(parse(Map.of(), "-b", "near:8")::directory).hasMessageContaining("near:8");
   }

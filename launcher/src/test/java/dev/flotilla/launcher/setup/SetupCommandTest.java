@@ -2,6 +2,7 @@ package dev.flotilla.launcher.setup;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.launcher.certs.CertificateDirectory;
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.server.config.ClusterConfig;
@@ -90,6 +91,8 @@ final class SetupCommandTest {
           create db1 db2 0.0.0.0            | cannot reach
           create db1 db2 fe80::1            | cannot reach
           create db1 db2 db3 --name my/shop | --name
+          create db1 db2 db3 --groups 0     | 1 to 99
+          create db1 db2 db3 --groups 100   | 1 to 99
           """)
   void wrongArgumentsWriteNothing(String arguments, String message) {
     assertThat(setup(2, arguments)).contains(message);
@@ -110,6 +113,50 @@ final class SetupCommandTest {
 
     Files.delete(file());
     assertThat(setup(78, CREATE)).contains("an earlier cluster file");
+  }
+
+  @Test
+  void aListOfMachinesMayComeFromWindows() throws IOException {
+    assertThat(setup(0, "create \uFEFFdb1\r db2\r\ndb3\r \r")).contains("Windows line ends");
+    setup(0, "add db4\r");
+    assertThat(bundle("db4").config().nodes())
+        .extracting(node -> node.grpc().advertise().host())
+        .containsExactly("db1", "db2", "db3", "db4");
+  }
+
+  @Test
+  void theNumberOfGroupsIsAdvisedAndMayChangeUntilTheClusterIsInitialised() throws IOException {
+    assertThat(setup(0, CREATE)).contains("1 group,", "3 if each machine has 2 cores", "12 with 8");
+    setup(0, "add 10.0.0.4");
+    assertThat(setup(0, "create --groups 4")).doesNotContain("cores");
+    ClusterConfig config = bundle("10.0.0.1").config();
+    assertThat(config.groups(GroupKind.KV))
+        .extracting(ClusterConfig.Group::nodes)
+        .containsExactly(List.of(1, 2, 3), List.of(1, 2, 4), List.of(1, 3, 4), List.of(2, 3, 4));
+    assertThat(config.etcdGroup()).isPresent();
+
+    Files.writeString(folder.resolve("tls/root.token"), "token");
+    setup(0, "create --groups 4");
+    assertThat(setup(78, "create --groups 12")).contains("flotilla groups add");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aRemovedNodeLeavesTheFileAndKeepsItsNumber(boolean byEarlierRelease) throws IOException {
+    setup(0, "create db1 db2 db3 db4 --groups 2");
+    edit("g2, nodes: .*", "g2, nodes: [n1, n2, n3, n4]}");
+    if (byEarlierRelease) {
+      Files.writeString(
+          file(), ClusterFileText.remove(Files.readString(file()), "balancers", "b4"));
+    } else {
+      new SetupDirectory(file(), Clock.systemUTC()).remove(bundle("db4").machine());
+    }
+    setup(0, "remove db4");
+
+    assertThat(file()).content().doesNotContain("n4", "db4");
+    assertThat(bundle("db1").config().groups())
+        .allSatisfy(group -> assertThat(group.nodes()).containsExactlyInAnyOrder(1, 2, 3));
+    assertThat(setup(0, "add db5")).contains("n5 and b5");
   }
 
   @Test

@@ -56,6 +56,16 @@ public final class AccessChanges {
     };
   }
 
+  /** Like {@link #enableWithRootToken}, but changes nothing if that has been done before. */
+  public static UnaryOperator<AccessTable> enableOnce(ByteString rootTokenHash) {
+    return table -> {
+      int root = findUser(table, AccessRules.ROOT);
+      return table.getEnabled() && root >= 0 && table.getUsers(root).getTokenHashesCount() > 0
+          ? table
+          : enableWithRootToken(rootTokenHash).apply(table);
+    };
+  }
+
   public static UnaryOperator<AccessTable> disable() {
     return table -> table.toBuilder().setEnabled(false).build();
   }

@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.balancers.BalancerRoster;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.load.LoadAggregatorCalls;
 import dev.flotilla.control.load.LoadSources;
@@ -91,6 +92,7 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
 
   private volatile String id = "";
   private volatile double directClientRate;
+  private volatile Supplier<BalancerRoster> roster = () -> BalancerRoster.EMPTY;
   private volatile @Nullable LimitMonitor limits;
   private volatile List<NearlyFullLimit> ownNearlyFull = List.of();
 
@@ -159,6 +161,11 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
     return RecentRefusals.merge(List.of(shared, limitRefusals.list())).stream()
         .map(refusal -> KeyNames.redact(reader, refusal))
         .toList();
+  }
+
+  /** Sets the source of the registered balancers, so that a removed one is not missed. */
+  public void setRoster(Supplier<BalancerRoster> source) {
+    roster = source;
   }
 
   /** Samples these limits for every report from now on. */
@@ -301,7 +308,8 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
 
   private LoadSources sources(List<String> others, List<String> missing) {
     List<String> names = Stream.concat(Stream.of(name), others.stream().sorted()).toList();
-    List<String> unresponsive = missing.stream().sorted().toList();
+    List<String> unresponsive =
+        missing.stream().filter(each -> isExpected(each, names.size())).sorted().toList();
     return new LoadSources(
         names,
         unresponsive,
@@ -309,6 +317,17 @@ public final class ClusterLoad implements OperationListener, AutoCloseable {
             ? ""
             : "The load of %s is missing, because no report comes from there."
                 .formatted(String.join(", ", unresponsive)));
+  }
+
+  /**
+   * Returns whether a silent balancer may still be registered. Reports name a balancer by its
+   * machine and its listen port, of which the roster has only the machine.
+   */
+  private boolean isExpected(String silent, int reporting) {
+    BalancerRoster known = roster.get();
+    return known.all().isEmpty()
+        || (known.all().size() > reporting
+            && known.all().stream().anyMatch(each -> silent.startsWith(each.getMachine() + ":")));
   }
 
   /**

@@ -97,7 +97,7 @@ public final class AccessController {
           }
           case "allow-mass-deletion" -> AccessChanges.denyMassDeletion(role, /* denied= */ false);
           case "remove-role" -> AccessChanges.removeRole(role);
-          case "enable" -> AccessChanges.enableWithRootToken(hash);
+          case "enable" -> AccessChanges.enableOnce(hash);
           case "disable" -> AccessChanges.disable();
           default ->
               throw HttpProblem.badRequest(
@@ -180,7 +180,7 @@ public final class AccessController {
       WebRequest request, String text, UnaryOperator<AccessTable> change, @Nullable String token) {
     return access
         .change(change)
-        .handle((_, error) -> {
+        .handle((table, error) -> {
           HttpProblem problem = error == null ? null : problem(error);
           admission
               .audit()
@@ -191,8 +191,13 @@ public final class AccessController {
           }
           return JsonBody.object()
               .put("enabled", !access.rules().isAuthDisabled())
-              .put("token", token);
+              .put("token", token != null && isValid(token, table) ? token : null);
         });
+  }
+
+  private static boolean isValid(String token, AccessTable table) {
+    ByteString hash = Tokens.hash(token);
+    return table.getUsersList().stream().anyMatch(user -> user.getTokenHashesList().contains(hash));
   }
 
   private static HttpProblem problem(Throwable error) {

@@ -71,7 +71,9 @@ record DashboardJson(KvService service, OperatorServices operator) {
     Diagnosis diagnosis =
         refusals.isEmpty() && nearlyFull.isEmpty()
             ? snapshot.diagnosis()
-            : snapshot.cluster().withRefusals(refusals).withNearlyFull(nearlyFull).diagnosis();
+            : operator
+                .watch()
+                .diagnose(snapshot.cluster().withRefusals(refusals).withNearlyFull(nearlyFull));
     json.put("conclusion", diagnosis.conclusion())
         .put("lostShare", rounded(diagnosis.lostShare(), 1e4));
     json.set("findings", findings(diagnosis));

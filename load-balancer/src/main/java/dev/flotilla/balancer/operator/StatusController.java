@@ -82,7 +82,7 @@ public final class StatusController {
     var refusals = operator.load().limitRefusals(request.permit().permissions());
     ClusterView limited =
         cluster.withRefusals(refusals).withNearlyFull(operator.load().nearlyFull());
-    json.set("findings", DashboardJson.findings(limited.diagnosis()));
+    json.set("findings", DashboardJson.findings(operator.watch().diagnose(limited)));
     // KV groups store keys by slot, unlike the groups for metadata and etcd's API.
     var sharded = cluster.groups().stream().filter(group -> group.kind() == GroupKind.KV).toList();
     if (sharded.size() == 1) {

@@ -11,6 +11,7 @@ import dev.flotilla.control.cluster.ClusterEvent.Severity;
 import dev.flotilla.control.cluster.ClusterMonitor;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.control.operations.Overview;
 import dev.flotilla.control.operations.PlacementReport;
 import dev.flotilla.control.operations.Site;
@@ -73,6 +74,7 @@ public final class ClusterWatch implements AutoCloseable {
   private volatile Consumer<ClusterView> viewListener = _ -> {};
   private volatile Supplier<List<QuotaStatus>> quotas = List::of;
   private volatile Supplier<List<BalancerSummary>> balancers = List::of;
+  private volatile Installation installation = Installation.LOCAL;
 
   // Guarded by this.
   private final List<Watcher> watchers = new ArrayList<>();
@@ -146,6 +148,16 @@ public final class ClusterWatch implements AutoCloseable {
    */
   public void setBalancerSource(Supplier<List<BalancerSummary>> source) {
     balancers = source;
+  }
+
+  /** This method must be called before {@link #start}. */
+  public void setInstallation(Installation known) {
+    installation = known;
+  }
+
+  /** Diagnoses a view, with the remedies of this cluster's installation. */
+  public Diagnosis diagnose(ClusterView view) {
+    return view.diagnosis(installation);
   }
 
   /** Starts polling. */
@@ -364,7 +376,7 @@ public final class ClusterWatch implements AutoCloseable {
   }
 
   private void publish(ClusterView cluster) {
-    Diagnosis diagnosis = cluster.diagnosis();
+    Diagnosis diagnosis = diagnose(cluster);
     ClusterState current = state;
     PlacementReport placement =
         current != null && current.featureLevel() >= Levels.V0_3 && isWatched()

@@ -60,6 +60,15 @@ final class ClusterAccessTest {
   }
 
   @Test
+  void enablingAgainAddsNoToken() {
+    one.change(AccessChanges.enableOnce(Tokens.hash("first"))).join();
+    other.change(AccessChanges.enableOnce(Tokens.hash("second"))).join();
+
+    Awaitility.await().until(() -> other.current().identify("first").isPresent());
+    assertThat(other.current().identify("second")).isEmpty();
+  }
+
+  @Test
   void aReplicaWithoutALeaderCannotOpenTheClusterToEverybody() {
     keyspace.trouble(LocalKeyspace.Trouble.NO_LEADER);
     try (ClusterAccess late = new ClusterAccess(meta(3))) {

@@ -5,12 +5,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.access.Permissions;
 import dev.flotilla.balancer.admission.NoGroups;
+import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.request.KvService;
+import dev.flotilla.control.balancers.BalancerRoster;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Diagnosis;
 import dev.flotilla.control.cluster.Finding;
@@ -18,6 +20,7 @@ import dev.flotilla.control.load.LoadAggregator;
 import dev.flotilla.control.load.LoadSources;
 import dev.flotilla.control.load.SlowReport;
 import dev.flotilla.control.load.TopReport;
+import dev.flotilla.proto.control.v1.BalancerRecord;
 import dev.flotilla.proto.health.v1.HotSlotReport;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.load.v1.LoadQuery;
@@ -26,6 +29,8 @@ import dev.flotilla.slot.Slots;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
@@ -147,6 +152,36 @@ final class ClusterLoadTest {
 
     pass(600, one);
     assertThat(top().sources()).isEqualTo(new LoadSources(List.of("one"), List.of(), ""));
+  }
+
+  @Test
+  void aRemovedBalancerIsNotMissed() {
+    LoneLoad first = new LoneLoad("db1:8080", cluster, boards, nanos);
+    pass(
+        1,
+        first,
+        new LoneLoad("db2:8080", cluster, boards, nanos),
+        new LoneLoad("db3:8080", cluster, boards, nanos));
+    pass(5, first);
+    Supplier<LoadSources> sources = () -> first.load.top(Permissions.ALL, 5).join().sources();
+
+    first.load.setRoster(() -> roster("db1", "db2", "db3"));
+    assertThat(sources.get().missing()).containsExactly("db2:8080", "db3:8080");
+    first.load.setRoster(() -> roster("db1", "db2"));
+    assertThat(sources.get().missing()).containsExactly("db2:8080");
+    first.load.setRoster(() -> roster("db1"));
+    assertThat(sources.get().warning()).isEmpty();
+  }
+
+  private static BalancerRoster roster(String... machines) {
+    SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
+    for (String machine : machines) {
+      BalancerRecord record = BalancerRecord.newBuilder().setMachine(machine).build();
+      entries.put(
+          BalancerRoster.PREFIX + "balancers/" + machine,
+          new MetaCopy.Entry(record.toByteString(), 1));
+    }
+    return new BalancerRoster(new MetaCopy(1, entries));
   }
 
   @Test

@@ -1,6 +1,7 @@
 package dev.flotilla.proto.task;
 
 import dev.flotilla.proto.health.v1.FailingTask;
+import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.LinkedHashMap;
@@ -147,11 +148,7 @@ public final class Tasks {
    */
   void onFailure(PeriodicTask task, Throwable failure, boolean wasThrown) {
     Throwable cause = unwrap(failure);
-    // The subclasses of IOException often have only a path as their message.
-    String problem =
-        cause.getClass() == IOException.class
-            ? String.valueOf(cause.getMessage())
-            : cause.toString();
+    String problem = Failures.describe(cause);
     // Log outside the lock, so that a slow disk does not block status requests.
     Level level = count(task, problem, wasThrown).orElse(null);
     if (level == Level.WARN) {

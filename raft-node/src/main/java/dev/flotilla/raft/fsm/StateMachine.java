@@ -201,9 +201,15 @@ public interface StateMachine extends AutoCloseable {
    * @param lockedSinceMillis the group time at which the oldest lock in a slot that this group owns
    *     was taken, or 0 if there is none. During a slot migration, a group may also store locks of
    *     slots that it does not own
+   * @param ordinaryLockedSinceMillis the same, without transactions that span several log entries
    */
-  record Unfinished(long locks, long decisions, long lockedSinceMillis) {
+  record Unfinished(
+      long locks, long decisions, long lockedSinceMillis, long ordinaryLockedSinceMillis) {
     public static final Unfinished NONE = new Unfinished(0, 0, 0);
+
+    public Unfinished(long locks, long decisions, long lockedSinceMillis) {
+      this(locks, decisions, lockedSinceMillis, lockedSinceMillis);
+    }
 
     /**
      * Returns whether nothing is unfinished. The lock time is checked too, because a transaction

@@ -119,6 +119,9 @@ final class StatusReport {
     if (unfinished.lockedSinceMillis() > 0 && status.getRole() == Role.ROLE_LEADER) {
       status.setOldestLockMillis(
           Math.max(0, replica.cuts.groupMillis() - unfinished.lockedSinceMillis()));
+      long ordinarySince = unfinished.ordinaryLockedSinceMillis();
+      status.setOldestOrdinaryLockMillis(
+          ordinarySince == 0 ? 0 : Math.max(0, replica.cuts.groupMillis() - ordinarySince));
     }
     // The times since the last contact with a leader, since a leadership transfer was requested,
     // and since this replica lost its leadership without a transfer.

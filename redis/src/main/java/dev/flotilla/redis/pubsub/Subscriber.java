@@ -9,7 +9,9 @@ import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.syntax.Glob;
+import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -98,6 +100,7 @@ public final class Subscriber {
 
   private final Broker broker;
   private final Connection connection;
+  private final EngineEvents events;
   private final Set<Topic> topics = new LinkedHashSet<>();
   private final Deque<Change> changes = new ArrayDeque<>(1);
   private boolean changing;
@@ -109,6 +112,8 @@ public final class Subscriber {
 
   /** The sequence number of the running command. */
   private long runningNumber;
+
+  private String runningName = "";
 
   /** The sequence number of the last command that the connection has received. */
   private long lastReceivedNumber;
@@ -123,7 +128,8 @@ public final class Subscriber {
    * Creates a subscriber. Any thread may call this constructor, because it does not modify the
    * broker.
    */
-  public Subscriber(Broker broker, Connection connection) {
+  public Subscriber(Broker broker, Connection connection, EngineEvents events) {
+    this.events = events;
     this.broker = broker;
     this.connection = connection;
   }
@@ -152,6 +158,7 @@ public final class Subscriber {
       Change next = changes.remove();
       changing = true;
       runningNumber = next.number;
+      runningName = next.spec.name();
       run(
           next.spec,
           next.arguments,
@@ -253,7 +260,7 @@ public final class Subscriber {
     long addedBytes = 0;
     for (Topic topic : requested) {
       if (topic.name().size() > Topic.MAX_NAME_BYTES) {
-        return Reply.error("ERR a channel or pattern exceeds the limit of 4 KiB");
+        return refuse(RedisLimit.OTHER, "ERR a channel or pattern exceeds the limit of 4 KiB");
       }
       // Permissions on a channel are checked as permissions on a key that is derived from its name.
       ByteString key =
@@ -371,9 +378,15 @@ public final class Subscriber {
     List.copyOf(topics).forEach(this::remove);
   }
 
-  private static Reply limitError(long maxBytes, String owner) {
+  private Reply limitError(long maxBytes, String owner) {
     String limit = (maxBytes >> 20) + " MiB for one " + owner;
-    return Reply.error(
+    return refuse(
+        RedisLimit.MEMORY,
         "ERR the subscriptions exceed the limit of " + limit + InputLimits.RAISE_LIMIT_HINT);
+  }
+
+  private Reply refuse(RedisLimit limit, String error) {
+    events.limitExceeded(limit, runningName, ByteString.EMPTY, error);
+    return Reply.error(error);
   }
 }

@@ -38,7 +38,8 @@ final class SessionSubscriptions {
   void change(PendingCommand command, CommandSpec spec) {
     if (engineSide == null) {
       PushChannel channel = channelFactory.get();
-      engineSide = new EngineSide(channel, new Subscriber(context.broker(), channel));
+      engineSide =
+          new EngineSide(channel, new Subscriber(context.broker(), channel, context.events()));
     }
     EngineSide target = engineSide;
     Consumer<Reply> onReply =

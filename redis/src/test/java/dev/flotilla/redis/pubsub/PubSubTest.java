@@ -364,6 +364,7 @@ class PubSubTest {
             .map(ByteString::copyFromUtf8)
             .toList();
     assertThat(ReplyText.of(client.run(command))).contains("16 MiB", "-Xmx");
+    assertThat(other.limitEvents).containsExactly("OTHER subscribe ", "MEMORY subscribe ");
     redis.heapBytes = 1 << 30;
     assertThat(ReplyText.of(redis.addBalancer().connect().run(command))).endsWith("4000]");
     assertThat(run(client, "MULTI", "SUBSCRIBE c"))

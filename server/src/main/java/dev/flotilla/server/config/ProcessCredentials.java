@@ -1,7 +1,9 @@
 package dev.flotilla.server.config;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.ServerException.Reason;
+import dev.flotilla.text.Failures;
 import dev.flotilla.tls.Credentials;
 import dev.flotilla.tls.Pem;
 import java.io.IOException;
@@ -17,6 +19,9 @@ public final class ProcessCredentials {
 
   /** The name of the certificate of the process that takes backups. */
   public static final String BACKUP = "backup";
+
+  public static final String NO_ADMIN_ADVICE =
+      "A server has no admin key. Run this command on the machine where the certificates were created.";
 
   static {
     // Disable session tickets: a resumed session skips the certificate check, so a revoked client
@@ -49,14 +54,46 @@ public final class ProcessCredentials {
     } catch (IOException e) {
       throw new ServerException(
           Reason.CONFIGURATION,
-          "The certificate of " + name + " cannot be used: " + e.getMessage() + ".",
-          Pem.isAccessDenied(e)
-              ? permissionDeniedAdvice()
-              : "Make it with flotilla cert create "
-                  + name
-                  + ", where ca.key is, and copy it here.",
+          "The certificate of " + name + " cannot be used: " + Failures.describe(e) + ".",
+          advice(config, tls, name, e),
           e);
     }
+  }
+
+  private static String advice(
+      ClusterConfig config, ClusterConfig.Tls tls, String name, IOException failure) {
+    Installation installation = Installations.of(config);
+    boolean isServer =
+        installation.usesSystemd()
+            && Installation.CLUSTER_FILE
+                .resolveSibling(ClusterConfig.Tls.DIRECTORY)
+                .equals(tls.directory());
+    if (isServer && name.equals(ADMIN)) {
+      return Pem.isAccessDenied(failure) ? "Repeat the command with sudo." : NO_ADMIN_ADVICE;
+    }
+    if (!Pem.isAccessDenied(failure)) {
+      return "Make it with flotilla cert create " + name + ", where ca.key is, and copy it here.";
+    }
+    return isServer
+        ? "As root on this machine: chown %1$s %2$s/* && chgrp %1$s %2$s"
+            .formatted(Installation.SERVICE_USER, tls.directory())
+        : permissionDeniedAdvice();
+  }
+
+  /**
+   * Returns the certificate for a command that only reads the cluster's status: the admin's, or
+   * else that of a node whose key is on this machine.
+   */
+  public static String observer(ClusterConfig config) {
+    ClusterConfig.Tls tls = config.security().tls();
+    if (tls == null || Files.exists(tls.files(ADMIN).key())) {
+      return ADMIN;
+    }
+    return config.nodes().stream()
+        .map(ClusterConfig.Node::name)
+        .filter(node -> Files.isReadable(tls.files(node).key()))
+        .findFirst()
+        .orElse(ADMIN);
   }
 
   /**

@@ -5,13 +5,16 @@ import dev.flotilla.client.meta.MetaTransaction;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateKeys;
+import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.RaiseRevision;
 import dev.flotilla.proto.mvcc.v1.Status;
+import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
+import java.util.function.IntFunction;
 
 /**
  * Writes the initial cluster state to the metadata group (an etcd-style store of the cluster's
@@ -36,9 +39,22 @@ public final class MetaBootstrap {
     this.proposer = proposer;
   }
 
-  /** Writes the initial state of a new cluster. */
-  public CompletableFuture<Boolean> bootstrap(InitialClusterState initialState) {
-    return commit(initialState.bootstrapTransaction());
+  /**
+   * Writes the initial state of a new cluster, at the highest level that all its nodes support.
+   * Nodes refuse peers that lack the cluster's level, so a higher one would lock the older ones
+   * out.
+   *
+   * @param peers the status of the other nodes that respond
+   */
+  public CompletableFuture<Boolean> bootstrap(
+      IntFunction<InitialClusterState> stateAtLevel, List<NodeStatus> peers) {
+    int level =
+        peers.stream()
+            .mapToInt(NodeStatus::getNewestLevel)
+            // Release 0.1 stores another kind of state.
+            .filter(newest -> newest >= Levels.V0_2)
+            .reduce(Levels.NEWEST, Math::min);
+    return commit(stateAtLevel.apply(level).bootstrapTransaction(level));
   }
 
   /**

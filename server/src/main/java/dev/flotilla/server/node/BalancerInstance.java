@@ -17,6 +17,7 @@ import dev.flotilla.server.config.AccessFile;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ConfiguredBalancers;
 import dev.flotilla.server.config.HostPort;
+import dev.flotilla.server.config.Installations;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.config.Tuning;
 import dev.flotilla.server.layout.FileLayout;
@@ -130,7 +131,8 @@ public final class BalancerInstance implements AutoCloseable {
           new SecurityMeters(config, credentials).bindTo(registry);
         },
         network,
-        eventLoops(config));
+        eventLoops(config),
+        Installations.of(config));
   }
 
   private static int eventLoops(ClusterConfig config) {

@@ -26,6 +26,7 @@ import dev.flotilla.control.move.MoveSettings;
 import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.resolver.LockResolver;
 import dev.flotilla.control.state.ClusterState;
+import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.net.Network;
@@ -382,16 +383,29 @@ final class ControlPlane implements NodeAgent.Node, Consumer<NodeEvent>, AutoClo
     return layoutTracker
         .state()
         .map(bootstrap::restore)
-        .orElseGet(() ->
-            bootstrap.bootstrap(
-                isMigrated
-                    ? FileLayout.initialStateForExistingData(clusterFile)
-                    : FileLayout.initialState(clusterFile)))
+        .orElseGet(
+            () -> pollPeers().thenCompose(peers -> bootstrap.bootstrap(this::initialState, peers)))
         .thenAccept(written -> {
           if (written) {
             LOG.info("event=layout-written");
           }
         });
+  }
+
+  private InitialClusterState initialState(int level) {
+    return isMigrated || level < Levels.V0_5
+        ? FileLayout.initialStateForExistingData(clusterFile)
+        : FileLayout.initialState(clusterFile);
+  }
+
+  /** Returns the status of those nodes of the cluster file that respond. */
+  private CompletableFuture<List<NodeStatus>> pollPeers() {
+    List<CompletableFuture<Optional<NodeStatus>>> polls =
+        clusterFile.nodes().stream()
+            .map(each -> nodes.status(each.id(), each.grpcAddress()))
+            .toList();
+    return CompletableFuture.allOf(polls.toArray(CompletableFuture<?>[]::new))
+        .thenApply(_ -> polls.stream().flatMap(poll -> poll.join().stream()).toList());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package dev.flotilla.server.node;
 
 import dev.flotilla.raft.FatalHandler;
+import dev.flotilla.text.Failures;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -30,7 +31,10 @@ public final class ProcessTerminator implements FatalHandler {
   public void fatal(int exitCode, String reason, Throwable cause) {
     try {
       LOG.error("event=fatal exit={} reason=\"{}\"", exitCode, reason, cause);
-      System.err.println("error: " + reason);
+      System.err.println("error: " + Failures.withoutClassNames(reason));
+      Failures.deniedFile(cause)
+          .flatMap(Failures::describeOwner)
+          .ifPresent(owner -> System.err.println("       " + owner + "."));
       System.err.println(
           "       " + name + " ends with exit code " + exitCode + "; the log has the details.");
       System.err.flush();

@@ -128,6 +128,10 @@ final class StatusMeters {
         "txn_oldest_lock_seconds",
         "On the leader: the age of the oldest transaction lock; 0 if there is none.",
         replica.getOldestLockMillis() / 1e3);
+    page.gauge(
+        "txn_oldest_ordinary_lock_seconds",
+        "On the leader: the age of the oldest lock that is not a large Redis command's; 0 if there is none.",
+        replica.getOldestOrdinaryLockMillis() / 1e3);
     for (PeerProgress progress : replica.getPeersList()) {
       MetricsPage peer = page.withLabel("peer", "n" + progress.getNode());
       long lag = Math.max(0, replica.getLastIndex() - progress.getMatchIndex());

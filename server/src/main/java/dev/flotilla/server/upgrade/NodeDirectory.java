@@ -1,5 +1,6 @@
 package dev.flotilla.server.upgrade;
 
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.kv.engine.RocksDbEngine;
 import dev.flotilla.kv.engine.RocksDbResources;
 import dev.flotilla.proto.level.Levels;
@@ -16,6 +17,7 @@ import dev.flotilla.raft.recovery.NodeRecovery;
 import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.upgrade.format1.Format1Migration;
+import dev.flotilla.text.Failures;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -106,13 +108,35 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
   public static ServerException startupFailure(ClusterConfig.Node self, Exception cause) {
     LOG.error("event=node-refused node={}", self.name(), cause);
     return new ServerException(
-        ServerException.Reason.STORAGE,
-        self.name() + " does not start: " + cause.getMessage(),
+        isDenied(cause) ? ServerException.Reason.CONFIGURATION : ServerException.Reason.STORAGE,
+        self.name() + " does not start: " + Failures.describe(cause),
         advice(self, cause),
         cause);
   }
 
+  /** RocksDB and {@code java.io} report a denied access only in their messages. */
+  private static boolean isDenied(Exception failure) {
+    return Failures.deniedFile(failure).isPresent() || mentions(failure, "Permission denied");
+  }
+
+  private static boolean mentions(Exception failure, String text) {
+    return Failures.causes(failure)
+        .anyMatch(cause -> String.valueOf(cause.getMessage()).contains(text));
+  }
+
   private static String advice(ClusterConfig.Node self, Exception cause) {
+    if (isDenied(cause)) {
+      return "Give the node its files, as root on this machine: chown -R %s: %s"
+          .formatted(
+              System.getProperty("user.name"), Installation.quote(self.directory().toString()));
+    }
+    if (mentions(cause, "Too many open files")) {
+      return "Raise the limit on open files to 65536, with ulimit -n or LimitNOFILE.";
+    }
+    if (mentions(cause, "Read-only file system")) {
+      return "Mount %s writable. After a disk error the kernel makes it read-only, so see the machine's log."
+          .formatted(self.directory());
+    }
     if (cause instanceof NodeIdentityException identityError) {
       return switch (identityError.problem()) {
         case FORMAT ->

@@ -2,12 +2,17 @@ package dev.flotilla.server.layout;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.InitialClusterState;
 import dev.flotilla.control.state.StateChange;
+import dev.flotilla.control.state.StateKeys;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.mvcc.MvccSettings;
 import dev.flotilla.mvcc.MvccStateMachine;
+import dev.flotilla.proto.admin.v1.NodeStatus;
+import dev.flotilla.proto.client.v1.ClusterLevel;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.CommandResult;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
@@ -18,6 +23,7 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -52,10 +58,33 @@ final class MetaBootstrapTest {
 
   @Test
   void aMetaThatHasAStateIsLeftAlone() throws IOException {
-    assertThat(founding.bootstrap(genesis)).isCompletedWithValue(true);
+    assertThat(founding.bootstrap(_ -> genesis, List.of())).isCompletedWithValue(true);
     long founded = revision();
     assertThat(founding.restore(last)).isCompletedWithValue(false);
     assertThat(revision()).isEqualTo(founded);
+  }
+
+  @Test
+  void aNewClusterGetsTheLevelOfItsOldestNode() throws IOException {
+    List<NodeStatus> peers =
+        Stream.of(Levels.NEWEST, Levels.V0_6)
+            .map(level -> NodeStatus.newBuilder().setNewestLevel(level).build())
+            .toList();
+    assertThat(founding.bootstrap(_ -> genesis, peers)).isCompletedWithValue(true);
+
+    TxnRequest.Builder read = TxnRequest.newBuilder();
+    read.addSuccessBuilder()
+        .getRequestRangeBuilder()
+        .setKey(ByteString.copyFromUtf8(StateKeys.FEATURE_LEVEL));
+    byte[] result = apply(Command.newBuilder().setTxn(read).build().toByteArray());
+    ByteString stored =
+        CommandResult.parseFrom(result)
+            .getTxn()
+            .getResponses(0)
+            .getResponseRange()
+            .getKvs(0)
+            .getValue();
+    assertThat(ClusterLevel.parseFrom(stored).getLevel()).isEqualTo(Levels.V0_6);
   }
 
   private long revision() throws IOException {

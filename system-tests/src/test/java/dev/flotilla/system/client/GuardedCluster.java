@@ -11,6 +11,7 @@ import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Role;
@@ -72,7 +73,8 @@ final class GuardedCluster implements AutoCloseable {
         null,
         _ -> {},
         null,
-        1);
+        1,
+        Installation.LOCAL);
   }
 
   static AccessTable.Builder table() {
