@@ -55,7 +55,7 @@ final class LockLifeTest {
   void aLargeTransactionsLocksAreNotOrdinary() {
     KvReplica replica = KvReplica.owningAll();
     LargeStep.Builder begin =
-        LargeStep.newBuilder().setKind(LargeStep.Kind.KIND_BEGIN).setAttempt(attempt(0, "large"));
+        LargeStep.newBuilder().setKind(LargeStep.Kind.KIND_BEGIN).setAttempt(attempt(1, "large"));
     assertThat(replica.apply(Command.newBuilder().setLargeStep(begin).build()).getStatus())
         .isEqualTo(STATUS_OK);
     assertThat(replica.machine.stats().oldestLockMillis()).isPositive();
