@@ -552,6 +552,7 @@ final class DashboardIT {
     await(() -> find("shares-wanted").findElements(By.tagName("li")).size() == 30);
     await(() -> slotsOf("g1") < slotsBefore && find("change").getText().contains("slots moved"));
     assertThat(window.roomBelowOverview()).isPositive();
+    assertThat(window.cutsText("#glance-nodes .note")).isFalse();
     assertThat(browser.findElements(test("groups-tile")))
         .hasSize(32)
         .allMatch(WebElement::isDisplayed);

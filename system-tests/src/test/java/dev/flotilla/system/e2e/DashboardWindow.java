@@ -90,6 +90,14 @@ public record DashboardWindow(ChromeDriver browser) {
         .isEqualTo(theme);
   }
 
+  /** Returns whether any of the selected elements shows only a part of its text. */
+  boolean cutsText(String selector) {
+    return (Boolean)
+        browser.executeScript(
+            "return [...document.querySelectorAll(arguments[0])].some((e) => e.scrollWidth > e.clientWidth)",
+            selector);
+  }
+
   /** The pixels by which the page is wider than the window. */
   long tooWide() {
     return (Long)
