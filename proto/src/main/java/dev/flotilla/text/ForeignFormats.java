@@ -22,10 +22,11 @@ public final class ForeignFormats {
   /**
    * How to get the keys of an append-only file. Sending its commands to a server would omit the
    * base file, and would delete each key at its first expiry time, even if that was later extended.
+   * A Redis that looks for other file names starts empty, without an error.
    */
   public static final String AOF_ADVICE =
-      "Start a Redis with appendonly yes on a copy of its whole directory, run BGSAVE, and use the"
-          + " RDB file that it saves";
+      "Start a Redis on a copy of its whole directory, with appendonly yes and the original"
+          + " appendfilename and appenddirname. Run BGSAVE, and use the RDB file that it saves";
 
   private static final Format AOF_MANIFEST =
       format(

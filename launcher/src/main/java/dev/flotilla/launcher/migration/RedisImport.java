@@ -66,6 +66,12 @@ public final class RedisImport {
           "Assumes that notify-keyspace-events includes EA, for a Redis server that rejects CONFIG GET.")
   private boolean notifies;
 
+  @Option(
+      names = "--redis-assume-none",
+      description =
+          "Assumes that there are no functions, search indexes or expiring hash fields, for a Redis server that refuses to say.")
+  private boolean assumesNone;
+
   private @Nullable DirectWrites directWrites;
   private @Nullable DirectReads directReads;
 
@@ -80,7 +86,13 @@ public final class RedisImport {
   }
 
   public boolean isAnySet() {
-    return shard || comparesAll || notifies || overwrite || url != null || redisOptions.isAnySet();
+    return shard
+        || comparesAll
+        || notifies
+        || assumesNone
+        || overwrite
+        || url != null
+        || redisOptions.isAnySet();
   }
 
   /**
@@ -124,10 +136,13 @@ public final class RedisImport {
         }
         RedisScope scope =
             new RedisScope(seed.address().database(), options.prefix(), sourceShard.slots());
+        RedisSource redis = new RedisSource(source, scope);
+        if (assumesNone) {
+          redis.assumeNone();
+        }
         // Each shard (Redis master) gets a copier, and a feed that reports its changed keys.
         migration.add(
-            new ShardCopy(
-                    new RedisSource(source, scope), initialState, target.withNewConnection(), host)
+            new ShardCopy(redis, initialState, target.withNewConnection(), host)
                 .withDirectWrites(directWrites)
                 .withDirectReads(directReads),
             options.once() ? ChangeFeed.NONE : new RedisChanges(source, scope, notifies));

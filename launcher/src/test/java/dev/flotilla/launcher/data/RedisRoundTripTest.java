@@ -275,6 +275,7 @@ final class RedisRoundTripTest {
       for (RespSocket[] way : new RespSocket[][] {{source, here}, {here, back}}) {
         String payload = way[0].call("DUMP " + key).split(" ", 2)[1];
         assertThat(way[1].write(RespSocket.command("RESTORE", key, "0", payload)).read())
+            .as(key)
             .isEqualTo("+OK");
       }
       write(source, "PERSIST " + key);

@@ -9,16 +9,21 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.launcher.commands.CommandRun;
 import dev.flotilla.launcher.data.CopyRig;
+import dev.flotilla.launcher.terminal.StopSignals;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.testing.FreePorts;
 import dev.flotilla.testing.RespSocket;
 import dev.flotilla.transfer.resp.RedisReplies;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.FutureTask;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import org.awaitility.core.ConditionFactory;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
@@ -29,6 +34,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
+import picocli.CommandLine;
 
 /** Tests that a live import never takes a refusal or a missing field for "there is none". */
 @Tag("slow")
@@ -39,6 +45,7 @@ final class RedisDialectTest {
   @TempDir private static Path temp;
   private static CopyRig rig;
 
+  private RedisProcess redis;
   private RedisProxy proxy;
   private RespSocket source;
   private RespSocket here;
@@ -57,7 +64,7 @@ final class RedisDialectTest {
 
   @BeforeEach
   void startRedis() throws IOException {
-    RedisProcess redis = rig.redis();
+    redis = rig.redis();
     proxy = new RedisProxy(redis);
     source = rig.connect(redis);
     here = rig.emptyCluster();
@@ -134,6 +141,56 @@ final class RedisDialectTest {
     proxy.on("HPEXPIRETIME", (_, _) -> REFUSAL);
     proxy.on("HTTL", (_, _) -> REFUSAL);
     assertThat(copy(FAILED).err()).contains("session in database 0", "HTTL does not tell");
+  }
+
+  @Test
+  void operatorMayAssertThatRefusedFeaturesAreUnused() throws IOException {
+    write(source, "HSET session a 1");
+    hideInfo("(db0|number_of_functions)");
+    for (String command : List.of("FT._LIST", "FUNCTION", "HPEXPIRETIME", "HTTL")) {
+      proxy.on(command, (_, _) -> Reply.error("ERR command is not allowed"));
+    }
+    assertThat(copy(FAILED).err().lines().filter(line -> line.startsWith("not copied")))
+        .hasSize(3)
+        .allMatch(line -> line.endsWith("--redis-assume-none"));
+
+    assertThat(copy(DONE, "--overwrite", "--redis-assume-none").out()).contains("Equal: 1 keys");
+
+    proxy.editInfo(info -> info + "search_number_of_indexes:2\r\nnumber_of_functions:3\r\n");
+    assertThat(copy(FAILED, "--overwrite", "--redis-assume-none").err())
+        .contains("2 search indexes", "3 functions");
+  }
+
+  /** A save looks like a write without a notification, until the first notification arrives. */
+  @Test
+  void targetIsComparedAgainAfterNotificationsWereInDoubt() throws Exception {
+    write(source, "CONFIG SET notify-keyspace-events EA", "SET balance 100");
+    write(source, "ACL SETUSER ann on >secret ~* &* +@read +info +select +psubscribe +ping");
+    String url = redis.url().replace("//", "//ann:secret@");
+    RedisImport command =
+        CommandLine.populateCommand(new RedisImport(), "--redis", url, "--redis-notifies");
+    FlotillaRedisPort into =
+        new FlotillaRedisPort("redis://127.0.0.1:" + rig.port, () -> null, null);
+    StopSignals signals = new StopSignals();
+    CommandRun run = new CommandRun();
+    FutureTask<Integer> copy =
+        new FutureTask<>(
+            () -> command.run(new CopyOptions(), into, run.terminal, false, () -> signals));
+    Thread.ofPlatform().daemon().start(copy);
+    ConditionFactory await = Awaitility.await().atMost(Duration.ofMinutes(1));
+    try {
+      await.until(() -> run.out().contains("Changes follow"));
+      write(source, "SAVE");
+      await.until(() -> run.err().contains("has sent no notification"));
+      write(here, "SET balance 0");
+      write(source, "SET later 1");
+      await.until(() -> here.call("EXISTS later").equals(":1"));
+    } finally {
+      signals.stop("Ctrl-C");
+    }
+
+    assertThat(copy.get()).as(run::err).isEqualTo(DONE);
+    assertThat(here.call("GET balance")).isEqualTo("$3 100");
   }
 
   @Test

@@ -177,6 +177,29 @@ final class RdbRestoreTest {
   }
 
   @Test
+  void anOldAppendOnlyFileDoesNotHideTheCurrentOnes() throws IOException {
+    Path dump =
+        Files.setLastModifiedTime(rdb("dump.rdb", key(0, "k", 0)), FileTime.fromMillis(1_000));
+    Files.setLastModifiedTime(
+        Files.createFile(temp.resolve("appendonly.aof")), FileTime.fromMillis(0));
+    Path current = Files.createDirectory(temp.resolve("appendonlydir"));
+    Files.createFile(current.resolve("appendonly.aof.1.incr.aof"));
+
+    assertThat(run.run("restore", "" + dump, "--describe")).isEqualTo(ExitCode.DONE);
+    assertThat(run.err()).contains("warning: " + current, "appendfilename");
+  }
+
+  @Test
+  void anAppendOnlyFileThatHasVanishedDoesNotFailTheRestoreOfANamedFile() throws IOException {
+    Path dump = rdb("dump.rdb", key(0, "k", 0));
+    Path current = Files.createDirectory(temp.resolve("appendonlydir"));
+    Files.createSymbolicLink(current.resolve("appendonly.aof.1.incr.aof"), temp.resolve("gone"));
+
+    assertThat(run.run("restore", "" + dump, "--describe")).isEqualTo(ExitCode.DONE);
+    assertThat(run.err()).contains("warning: " + current);
+  }
+
+  @Test
   void otherContentUnderTheSameNameIsAnotherSource() throws IOException {
     RdbFiles files = new RdbFiles(List.of(rdb("a.rdb", key(0, "a", 0))));
     String first = files.description();

@@ -208,14 +208,15 @@ final class ChangeReplicator implements AutoCloseable {
     if (batch.lossReason != null) {
       onChangesLost(batch.lossReason);
       // Copying a dirty key that the source lacks would delete it from the target. After a restart
-      // or
-      // failover, the source may have lost such keys, so forget them to keep their copies.
+      // or failover, the source may have lost such keys, so forget them to keep their copies.
       if (!copy.hasSameDataset(copy.state())) {
         dirtyKeys.clear();
       }
     }
     if (unverifiableReason().isPresent()) {
       stopTracking();
+      // The reason may pass, but the writes to the target until then remain unknown.
+      state = State.UNVERIFIED;
     }
     ChangeBatch targetBatch = copy.withRetries(() -> targetChanges.take(upToNow));
     if (targetBatch.lossReason != null) {

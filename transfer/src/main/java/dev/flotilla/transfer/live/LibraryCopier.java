@@ -37,13 +37,13 @@ final class LibraryCopier {
    * @param shouldLoad false to report the missing libraries without loading them
    * @return a description, with a reason, of each library that the target still lacks
    */
-  List<String> copy(RedisLink source, SourceState state, RedisLink target, boolean shouldLoad) {
-    Reply listed = source.tryCall("FUNCTION", "LIST", "WITHCODE");
+  List<String> copy(RedisSource source, SourceState state, RedisLink target, boolean shouldLoad) {
+    Reply listed = source.server.inDatabase(0).tryCall("FUNCTION", "LIST", "WITHCODE");
     if (listed.equals(RedisLink.REPLY_TOO_LARGE)) {
       return List.of("the libraries of functions: they are too large to be listed");
     }
     if (!(listed instanceof Reply.Array)) {
-      return unlisted(listed, state.number("number_of_functions"));
+      return unlisted(source, listed, state.number("number_of_functions"));
     }
 
     Map<String, ByteString> wanted = sources(listed);
@@ -78,17 +78,15 @@ final class LibraryCopier {
   }
 
   /** Describes the functions of a source that has rejected FUNCTION LIST, unless it has none. */
-  private static List<String> unlisted(Reply refusal, OptionalLong count) {
+  private static List<String> unlisted(RedisSource source, Reply refusal, OptionalLong count) {
     if (count.orElse(0) > 0) {
       return List.of(
           "%,d functions: this user may not run FUNCTION LIST".formatted(count.getAsLong()));
     }
     // Flotilla stores no functions before its upgrade is finalized.
-    return count.isPresent()
-            || RedisReplies.isUnknownCommand(refusal)
-            || RedisReplies.text(refusal).contains("upgrade finalize")
+    return count.isPresent() || RedisReplies.text(refusal).contains("upgrade finalize")
         ? List.of()
-        : List.of(MissingFeatures.unchecked("functions", "FUNCTION LIST", refusal));
+        : source.unchecked("functions", "FUNCTION LIST", refusal);
   }
 
   /**

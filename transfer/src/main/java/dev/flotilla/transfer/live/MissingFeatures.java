@@ -32,8 +32,9 @@ final class MissingFeatures {
    * Returns a description of each of the source's search indexes, with the reason why it is not
    * copied, or why the indexes are unknown.
    */
-  static List<String> searchIndexes(RedisLink source) {
-    Reply listed = source.tryCall("FT._LIST");
+  static List<String> searchIndexes(RedisSource source) {
+    RedisLink link = source.server.inDatabase(0);
+    Reply listed = link.tryCall("FT._LIST");
     if (listed instanceof Reply.Array indexes && !indexes.items().isEmpty()) {
       return indexes.items().stream()
           .map(name -> "the search index " + RedisReplies.text(name) + ": there is no search here")
@@ -41,22 +42,14 @@ final class MissingFeatures {
     }
     // The search module's count also covers other databases, and needs no further permission.
     OptionalLong count =
-        new SourceState(RedisReplies.infoFields(source.tryCall("INFO", "everything")), 0)
+        new SourceState(RedisReplies.infoFields(link.tryCall("INFO", "everything")), 0)
             .number("search_number_of_indexes");
     if (count.orElse(0) > 0) {
       return List.of("%,d search indexes: there is no search here".formatted(count.getAsLong()));
     }
-    return count.isPresent()
-            || listed instanceof Reply.Array
-            || RedisReplies.isUnknownCommand(listed)
+    return count.isPresent() || listed instanceof Reply.Array
         ? List.of()
-        : List.of(unchecked("search indexes", "FT._LIST", listed));
-  }
-
-  /** Describes a feature about which the source has refused to answer. */
-  static String unchecked(String feature, String command, Reply refusal) {
-    return "any %s, which could not be checked: the source must allow %s, but answered %s"
-        .formatted(feature, command, RedisReplies.text(refusal));
+        : source.unchecked("search indexes", "FT._LIST", listed);
   }
 
   /**
@@ -65,12 +58,14 @@ final class MissingFeatures {
    *
    * @param state the source's INFO reply
    */
-  static boolean mayExpireFields(RedisLink source, SourceState state, int database) {
+  static boolean mayExpireFields(RedisSource source, SourceState state, int database) {
     long hashes = state.hashesWithExpiringFields(database).orElse(-1L);
     if (hashes >= 0) {
       return hashes > 0;
     }
-    return !RedisReplies.isUnknownCommand(source.tryCall("HTTL"));
+    // A server that permits HTTL complains about the missing arguments.
+    Reply reply = source.server.inDatabase(database).tryCall("HTTL");
+    return RedisReplies.text(reply).contains("wrong number") || !source.meansNone(reply);
   }
 
   /**
@@ -152,7 +147,11 @@ final class MissingFeatures {
           found.put(key, reason);
         }
       } else if (replies.get(i) instanceof Reply.Failure && !error.startsWith("WRONGTYPE")) {
-        found.put(key, "its fields are copied, but HTTL does not tell if they expire: " + error);
+        found.put(
+            key,
+            "its fields are copied, but HTTL does not tell if they expire: "
+                + error
+                + RedisSource.ASSUME_NONE_ADVICE);
       }
     }
     commands.clear();

@@ -103,7 +103,11 @@ public final class RedisMigration implements AutoCloseable {
     }
     CutoverOutcome outcome = cutOverAtCurrentMasters(hadKeys);
     report.jsonResult().put("changes", shards.stream().mapToLong(ChangeReplicator::changes).sum());
+    // The operator may stop the source on seeing the result, so it is asked everything before that.
     Map<Integer, Long> leftOut = databasesLeftOut();
+    ShardCopy first = firstShard();
+    List<String> namespaces =
+        first.withRetries(() -> first.source.namespacesLeftOut(first.initialState));
     report.conclude(
         outcome,
         findBlockers(outcome, !leftOut.isEmpty()),
@@ -111,7 +115,7 @@ public final class RedisMigration implements AutoCloseable {
         mayHaveUnrelatedKeys(hadKeys),
         settings.prunes());
     report.warnOfSkippedDatabases(leftOut);
-    for (String namespace : firstShard().withRetries(firstShard().source::namespacesLeftOut)) {
+    for (String namespace : namespaces) {
       host.printProblem(
           "warning: the namespace %s stays behind. To copy it, give its token as the password."
               .formatted(namespace));
@@ -265,12 +269,8 @@ public final class RedisMigration implements AutoCloseable {
       missing.addAll(
           copy.withRetries(() ->
               copier.copy(
-                  copy.source.server.inDatabase(0),
-                  copy.source.state(),
-                  copy.target.server().inDatabase(0),
-                  loads)));
-      missing.addAll(
-          copy.withRetries(() -> MissingFeatures.searchIndexes(copy.source.server.inDatabase(0))));
+                  copy.source, copy.source.state(), copy.target.server().inDatabase(0), loads)));
+      missing.addAll(copy.withRetries(() -> MissingFeatures.searchIndexes(copy.source)));
     }
     return missing;
   }

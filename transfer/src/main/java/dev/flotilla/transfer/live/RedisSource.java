@@ -25,6 +25,7 @@ public sealed class RedisSource permits FlotillaSource {
       "The source is a replica that does not hear its master, so its keys may be outdated.";
   public static final String NO_MASTER_ADVICE =
       "Copy from the master. If that is lost for good, first run REPLICAOF NO ONE at the replica.";
+  static final String ASSUME_NONE_ADVICE = ". If there are none, say so with --redis-assume-none";
 
   private static final int MAX_DATABASES = 1_024;
   private static final Duration POLL_INTERVAL = Duration.ofMillis(250);
@@ -37,9 +38,35 @@ public sealed class RedisSource permits FlotillaSource {
   /** The databases, key prefix and Redis Cluster slots to migrate. */
   final RedisScope scope;
 
+  /** Whether the operator asserts that the source uses no feature about which it refuses to say. */
+  private boolean assumesNone;
+
   public RedisSource(RedisEndpoint server, RedisScope scope) {
     this.server = server;
     this.scope = scope;
+  }
+
+  /** Takes a refusal to list functions, search indexes or field expiry times for "none". */
+  public void assumeNone() {
+    assumesNone = true;
+  }
+
+  /** Returns whether a reply shows, or is asserted to show, that a feature is unused. */
+  boolean meansNone(Reply reply) {
+    return RedisReplies.isUnknownCommand(reply) || (assumesNone && reply instanceof Reply.Failure);
+  }
+
+  /** Describes a feature about which the source has refused to answer, unless that means none. */
+  List<String> unchecked(String feature, String command, Reply refusal) {
+    return meansNone(refusal)
+        ? List.of()
+        : List.of(
+            "any %s, which could not be checked: the source must allow %s, but answered %s%s"
+                .formatted(
+                    feature,
+                    command,
+                    RedisReplies.text(refusal),
+                    this instanceof FlotillaSource ? "" : ASSUME_NONE_ADVICE));
   }
 
   /**
@@ -176,8 +203,8 @@ public sealed class RedisSource permits FlotillaSource {
   }
 
   /** Returns the other namespaces of a Kvrocks, which lists them only to its administrator. */
-  List<String> namespacesLeftOut() {
-    return state().info().containsKey("kvrocks_version")
+  List<String> namespacesLeftOut(SourceState state) {
+    return state.info().containsKey("kvrocks_version")
             && server.tryCall("NAMESPACE", "GET", "*") instanceof Reply.Array tokens
         ? RedisReplies.fields(tokens).keySet().stream()
             .filter(name -> !name.equals("__namespace"))

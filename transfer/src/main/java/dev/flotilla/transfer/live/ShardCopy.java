@@ -321,9 +321,7 @@ public final class ShardCopy implements AutoCloseable {
       int database, List<ByteString> keys, SourceState state) throws InterruptedException {
     String reason = fieldExpiryLossReason;
     return withRetries(() ->
-        reason != null
-                && MissingFeatures.mayExpireFields(
-                    source.server.inDatabase(database), state, database)
+        reason != null && MissingFeatures.mayExpireFields(source, state, database)
             ? MissingFeatures.expiringFields(source.server.inDatabase(database), keys, reason)
             : Map.of());
   }

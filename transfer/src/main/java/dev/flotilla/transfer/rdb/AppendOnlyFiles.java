@@ -3,9 +3,8 @@ package dev.flotilla.transfer.rdb;
 import dev.flotilla.text.ForeignFormats;
 import java.io.IOException;
 import java.io.InputStream;
-import java.nio.file.AccessDeniedException;
+import java.io.UncheckedIOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -19,30 +18,20 @@ import java.util.stream.Stream;
 public final class AppendOnlyFiles {
   private AppendOnlyFiles() {}
 
-  /** Returns the entry that is an append-only file, a manifest, or a directory with a manifest. */
-  public static Optional<Path> find(Path directory) throws IOException {
-    for (Path entry : list(directory)) {
-      if (Files.isDirectory(entry)
-          ? entry.endsWith("appendonlydir") || hasManifest(entry)
-          : isAppendOnly(entry)) {
-        return Optional.of(entry);
-      }
-    }
-    return Optional.empty();
+  /** Returns an entry that is an append-only file, a manifest, or a directory with a manifest. */
+  public static Optional<Path> find(Path directory) {
+    return findAll(directory).findFirst();
   }
 
-  /** Returns a warning if the append-only files beside an RDB file were written after it. */
-  public static Optional<String> warnIfNewerThan(Path rdb) throws IOException {
+  /** Returns a warning if append-only files beside an RDB file may have been written after it. */
+  public static Optional<String> warnIfNewerThan(Path rdb) {
     Path directory = rdb.toAbsolutePath().getParent();
-    Path found = directory == null ? null : find(directory).orElse(null);
-    if (found != null && Files.isRegularFile(rdb)) {
-      for (Path file : Files.isDirectory(found) ? list(found) : List.of(found)) {
-        if (Files.getLastModifiedTime(file).compareTo(Files.getLastModifiedTime(rdb)) > 0) {
-          return Optional.of(warning(found));
-        }
-      }
-    }
-    return Optional.empty();
+    return directory == null || !Files.isRegularFile(rdb)
+        ? Optional.empty()
+        : findAll(directory)
+            .filter(found -> mayBeNewer(found, rdb))
+            .findFirst()
+            .map(AppendOnlyFiles::warning);
   }
 
   public static String warning(Path found) {
@@ -50,16 +39,33 @@ public final class AppendOnlyFiles {
         .formatted(found, ForeignFormats.AOF_ADVICE);
   }
 
-  private static boolean hasManifest(Path directory) throws IOException {
-    for (Path file : list(directory)) {
-      if (file.toString().endsWith(".manifest") && isAppendOnly(file)) {
-        return true;
-      }
-    }
-    return false;
+  private static Stream<Path> findAll(Path directory) {
+    return list(directory).stream()
+        .filter(entry ->
+            Files.isDirectory(entry)
+                ? entry.endsWith("appendonlydir") || hasManifest(entry)
+                : isAppendOnly(entry));
   }
 
-  private static boolean isAppendOnly(Path file) throws IOException {
+  private static boolean mayBeNewer(Path found, Path rdb) {
+    try {
+      for (Path file : Files.isDirectory(found) ? list(found) : List.of(found)) {
+        if (Files.getLastModifiedTime(file).compareTo(Files.getLastModifiedTime(rdb)) > 0) {
+          return true;
+        }
+      }
+      return Files.isDirectory(found) && !Files.isReadable(found);
+    } catch (IOException e) {
+      return true; // a running Redis deletes files when it rewrites them
+    }
+  }
+
+  private static boolean hasManifest(Path directory) {
+    return list(directory).stream()
+        .anyMatch(file -> file.toString().endsWith(".manifest") && isAppendOnly(file));
+  }
+
+  private static boolean isAppendOnly(Path file) {
     if (!Files.isRegularFile(file)) {
       return false;
     }
@@ -68,16 +74,16 @@ public final class AppendOnlyFiles {
     }
     try (InputStream in = Files.newInputStream(file)) {
       return ForeignFormats.isAppendOnlyFile(in.readNBytes(ForeignFormats.HEAD_BYTES));
-    } catch (AccessDeniedException | NoSuchFileException e) {
+    } catch (IOException e) {
       return file.toString().endsWith(".aof.manifest");
     }
   }
 
-  /** Lists a directory, or nothing if access is denied, as it is to a volume's lost+found. */
-  private static List<Path> list(Path directory) throws IOException {
+  /** Lists nothing after an error, since an unrelated directory must not fail an import. */
+  private static List<Path> list(Path directory) {
     try (Stream<Path> entries = Files.list(directory)) {
       return entries.sorted().toList();
-    } catch (AccessDeniedException | NoSuchFileException e) {
+    } catch (IOException | UncheckedIOException e) {
       return List.of();
     }
   }

@@ -2,6 +2,7 @@ package dev.flotilla.transfer.live;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.transfer.resp.RedisEndpoint;
 import dev.flotilla.transfer.resp.RedisLink;
 import dev.flotilla.transfer.resp.RedisTls;
 import dev.flotilla.transfer.resp.ScriptedRedis;
@@ -17,14 +18,20 @@ final class LibraryCopierTest {
         Map.of(
             "FUNCTION LOAD code", "-ERR Library 'lib' already exists\r\n",
             "FUNCTION LOAD REPLACE code", "+lib\r\n");
-    try (ScriptedRedis source = new ScriptedRedis(_ -> "*1\r\n" + library);
+    try (ScriptedRedis source =
+            new ScriptedRedis(
+                command -> command.startsWith("FUNCTION") ? "*1\r\n" + library : "+OK\r\n");
         ScriptedRedis target =
             new ScriptedRedis(command -> answers.getOrDefault(command, "-NOPERM\r\n"));
-        RedisLink from = new RedisLink(source.address(), RedisTls.DEFAULT, 100);
+        RedisEndpoint from = new RedisEndpoint(source.address(), RedisTls.DEFAULT);
         RedisLink into = new RedisLink(target.address(), RedisTls.DEFAULT, 100)) {
       assertThat(
               new LibraryCopier(/* replacesExisting= */ false)
-                  .copy(from, new SourceState(Map.of(), 0), into, /* shouldLoad= */ true))
+                  .copy(
+                      new RedisSource(from, new RedisScope(null, "", null)),
+                      new SourceState(Map.of(), 0),
+                      into,
+                      /* shouldLoad= */ true))
           .containsExactly("the library lib: ERR Library 'lib' already exists");
     }
   }
