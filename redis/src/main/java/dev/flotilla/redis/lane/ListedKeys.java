@@ -187,8 +187,8 @@ final class ListedKeys implements DatabaseKeys {
   /** Returns the keys in the listed range that have an uncommitted version in this batch. */
   private List<BatchKey> writtenKeysIn(DatabaseListing.Result listed) {
     List<BatchKey> written = new ArrayList<>();
-    for (BatchKey key : workspace.reads.keys()) {
-      if (key.version != null && listed.covers(key.name)) {
+    for (BatchKey key : workspace.reads.keysIn(listed.covered())) {
+      if (key.version != null) {
         // Records that the job's reply depends on an uncommitted write.
         workspace.recordRead(key);
         written.add(key);

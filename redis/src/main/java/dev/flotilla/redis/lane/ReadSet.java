@@ -11,6 +11,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.StoredPart;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.TxnLimits;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.listing.DatabaseListing;
@@ -25,6 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -61,8 +64,11 @@ final class ReadSet {
 
   private static final int TINY_VALUE_BYTES = 32;
 
+  private static final int MAX_UNINDEXED_KEYS = 256;
+
   private final PageCache cache;
   private final Map<ByteString, BatchKey> keys = new LinkedHashMap<>();
+  private @Nullable SortedMap<ByteString, BatchKey> sortedKeys;
   private final List<BatchKey> pendingKeys = new ArrayList<>();
   private final Map<DatabaseListing.Query, DatabaseListing.Result> listings = new LinkedHashMap<>();
   private final Set<DatabaseListing.Query> pendingListings = new LinkedHashSet<>();
@@ -84,8 +90,30 @@ final class ReadSet {
   BatchKey key(ByteString name) {
     int before = keys.size();
     BatchKey key = keys.computeIfAbsent(name, BatchKey::new);
-    nameBytes += keys.size() > before ? name.size() : 0;
+    if (keys.size() > before) {
+      nameBytes += name.size();
+      if (sortedKeys != null) {
+        sortedKeys.put(name, key);
+      }
+    }
     return key;
+  }
+
+  /**
+   * Returns the keys in a range. A script that scans and deletes asks this for each page, so many
+   * keys get an index.
+   */
+  Collection<BatchKey> keysIn(KeyInterval range) {
+    if (keys.size() <= MAX_UNINDEXED_KEYS || range.isEmpty()) {
+      return keys.values().stream().filter(key -> range.contains(key.name)).toList();
+    }
+    if (sortedKeys == null) {
+      sortedKeys = new TreeMap<>(ByteString.unsignedLexicographicalComparator());
+      sortedKeys.putAll(keys);
+    }
+    ByteString end = range.end();
+    return (end == null ? sortedKeys.tailMap(range.start()) : sortedKeys.subMap(range.start(), end))
+        .values();
   }
 
   long nameBytes() {

@@ -138,9 +138,9 @@ public final class DatabaseListing {
       return count;
     }
 
-    /** Returns whether the key is within the examined range. */
-    public boolean covers(ByteString key) {
-      return covered.contains(key);
+    /** Returns the examined range. */
+    public KeyInterval covered() {
+      return covered;
     }
 
     /** Returns the end of the examined range. */

@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Random;
 import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -89,6 +90,7 @@ final class OverflowPagesTest {
   }
 
   @ParameterizedTest
+  @Tag("slow")
   @ValueSource(strings = {STRINGS, LISTS, HASHES, STREAMS})
   void commandsAnswerAsWithoutOverflowPagesAndLeaveNoneBehind(String commands) {
     RedisFixture inline = new RedisFixture();
@@ -96,7 +98,7 @@ final class OverflowPagesTest {
     String[] lines = commands.split("\\|", -1);
     Random random = new Random(Long.getLong("flotilla.seed", 1));
     long mostParts = 0;
-    for (int i = 0; i < Integer.getInteger("flotilla.steps", 250); i++) {
+    for (int i = 0; i < Integer.getInteger("flotilla.steps", 1_000); i++) {
       String line = lines[random.nextInt(lines.length)];
       List<ByteString> command = Stream.of(line.split(" ")).map(it -> draw(it, random)).toList();
       Reply reply = clients.get(random.nextInt(2)).run(command);

@@ -22,6 +22,7 @@ import tools.jackson.databind.node.ObjectNode;
  * @param offset the number of elements in the key's earlier lines
  * @param more whether the key continues on another line
  * @param header a stream's metadata on its last line, otherwise null
+ * @param continued whether the next line has more of the last element, see {@link ElementPieces}
  */
 record ExportedChunk(
     ByteString key,
@@ -31,7 +32,10 @@ record ExportedChunk(
     List<Element> elements,
     @Nullable CollectionHeader header,
     long revision,
-    OptionalLong expiresAtMillis) {
+    OptionalLong expiresAtMillis,
+    boolean continued) {
+  private static final String CONTINUED = "continued";
+
   static final String MORE = "more";
 
   private static final List<String> FIELDS =
@@ -42,6 +46,7 @@ record ExportedChunk(
                   "type",
                   "offset",
                   MORE,
+                  CONTINUED,
                   "elements",
                   "revision",
                   "expires_at_millis",
@@ -68,6 +73,9 @@ record ExportedChunk(
     if (more) {
       line.put(MORE, true);
     }
+    if (continued) {
+      line.put(CONTINUED, true);
+    }
     ElementJson.addAll(line.putArray("elements"), elements);
     HeaderJson.put(line, header);
     line.put("revision", revision);
@@ -82,7 +90,10 @@ record ExportedChunk(
    * @throws IllegalArgumentException if the JSON is not a valid chunk
    */
   static ExportedChunk parse(JsonNode json, long nowMillis) {
-    KeyType type = type(json.path("type"));
+    boolean isStringPiece =
+        json.path("type").asString("").equals("string")
+            && (json.has(CONTINUED) || json.has("offset"));
+    KeyType type = isStringPiece ? KeyType.STRING : type(json.path("type"));
     if (!json.has("elements")) {
       throw new IllegalArgumentException(
           "a %s needs elements; flotilla export prints them, a scan does not"
@@ -96,15 +107,23 @@ record ExportedChunk(
     if (line.has(MORE) && !line.path(MORE).isBoolean()) {
       throw new IllegalArgumentException(MORE + " is not true or false");
     }
+    boolean continued = line.path(CONTINUED).asBoolean(false);
+    boolean more = line.path(MORE).asBoolean(false);
+    if (continued
+        ? !more || elements.size() != 1
+        : isStringPiece && (more || elements.size() > 1)) {
+      throw new IllegalArgumentException("a piece has one element, and all but the last have more");
+    }
     return new ExportedChunk(
         ByteString.copyFrom(LineFields.bytes(line, "key")),
         type,
         LineFields.number(line, "offset").orElse(0),
-        line.path(MORE).asBoolean(false),
+        more,
         elements,
         HeaderJson.parse(type, line),
         LineFields.number(line, "revision").orElse(0),
-        LineFields.expiry(line, nowMillis));
+        LineFields.expiry(line, nowMillis),
+        continued);
   }
 
   private static KeyType type(JsonNode name) {

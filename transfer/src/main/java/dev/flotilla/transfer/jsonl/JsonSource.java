@@ -48,6 +48,9 @@ public final class JsonSource implements KeySource {
 
   private int firstLine;
 
+  /** The pieces of a large element that have been read so far, joined. */
+  private @Nullable Element pieces;
+
   public JsonSource(
       InputFile input,
       boolean allowPartial,
@@ -127,6 +130,7 @@ public final class JsonSource implements KeySource {
               .formatted(first.offset()));
     }
     unfinished = first.more() ? first : null;
+    pieces = null;
     return new SourceKey(
         first.key(),
         first.type(),
@@ -134,9 +138,21 @@ public final class JsonSource implements KeySource {
         first.revision(),
         firstLine,
         elements -> {
-          first.elements().forEach(elements);
+          pass(first, elements);
           return readRemainingLines(first.header(), elements);
         });
+  }
+
+  /** Passes a line's elements on, but holds the pieces of a large one back until it is whole. */
+  private void pass(ExportedChunk chunk, Consumer<Element> elements) {
+    for (Element element : chunk.elements()) {
+      Element start = pieces;
+      Element joined = start == null ? element : parse(() -> ElementPieces.join(start, element));
+      pieces = chunk.continued() ? joined : null;
+      if (!chunk.continued()) {
+        elements.accept(joined);
+      }
+    }
   }
 
   /**
@@ -149,7 +165,9 @@ public final class JsonSource implements KeySource {
     for (ExportedChunk previous = unfinished; previous != null; previous = unfinished) {
       unfinished = null;
       JsonNode line = nextLine();
-      if (line == null) {
+      if (line == null && previous.continued()) {
+        throw damaged("The input ends within a value of the key of line " + firstLine, null);
+      } else if (line == null) {
         break;
       }
       ExportedChunk chunk =
@@ -165,7 +183,7 @@ public final class JsonSource implements KeySource {
             null);
       }
       unfinished = chunk.more() ? chunk : null;
-      chunk.elements().forEach(elements);
+      pass(chunk, elements);
       header = chunk.header();
     }
     return header;

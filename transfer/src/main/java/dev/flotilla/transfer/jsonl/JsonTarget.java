@@ -47,16 +47,21 @@ public final class JsonTarget implements KeyTarget {
     chunkBytes = 0;
     offset = 0;
     CollectionHeader header = key.value().read(element -> add(key, element));
-    printLine(key, /* more= */ false, header);
+    printLine(key, /* more= */ false, /* continued= */ false, header);
     report.countWritten();
   }
 
   private void add(SourceKey key, Element element) {
     if (chunk.size() == Element.MAX_CHUNK_ELEMENTS
         || (!chunk.isEmpty() && chunkBytes + element.bytes() > Element.MAX_CHUNK_BYTES)) {
-      printLine(key, /* more= */ true, null);
+      printLine(key, /* more= */ true, /* continued= */ false, null);
     }
-    chunk.add(element);
+    List<Element> pieces = ElementPieces.split(element);
+    for (Element piece : pieces.subList(0, pieces.size() - 1)) {
+      chunk.add(piece);
+      printLine(key, /* more= */ true, /* continued= */ true, null);
+    }
+    chunk.add(pieces.getLast());
     chunkBytes += element.bytes();
   }
 
@@ -64,17 +69,26 @@ public final class JsonTarget implements KeyTarget {
    * Writes a string, or one chunk of a collection's elements. The last chunk carries the header:
    * metadata such as a stream's last ID.
    */
-  private void printLine(SourceKey key, boolean more, @Nullable CollectionHeader header) {
+  private void printLine(
+      SourceKey key, boolean more, boolean continued, @Nullable CollectionHeader header) {
     OptionalLong expiry =
         key.expiresAtMillis() == 0 ? OptionalLong.empty() : OptionalLong.of(key.expiresAtMillis());
     try {
-      if (key.type() == KeyType.STRING) {
+      if (key.type() == KeyType.STRING && !continued && offset == 0) {
         byte[] value = ((Element.Value) chunk.getFirst()).value().toByteArray();
         out.add(new ExportedKey(key.name().toByteArray(), value, key.revision(), expiry));
       } else {
         out.add(
             new ExportedChunk(
-                key.name(), key.type(), offset, more, chunk, header, key.revision(), expiry));
+                key.name(),
+                key.type(),
+                offset,
+                more,
+                chunk,
+                header,
+                key.revision(),
+                expiry,
+                continued));
       }
     } catch (IOException e) {
       throw new UncheckedIOException(e);
