@@ -45,7 +45,7 @@ import org.jspecify.annotations.Nullable;
  *       transactions) can end them.
  * </ol>
  *
- * <p>Each step begins after all responses of the previous step, so the fields need no lock.
+ * <p>Responses are evaluated together, before the next step begins, so the fields need no lock.
  */
 final class TxnAttempt {
   /** How long an attempt keeps its locks while waiting for another key. */

@@ -118,8 +118,9 @@ final class TxnDeadline {
         CompletableFuture.allOf(answers.toArray(CompletableFuture[]::new));
     long waitNanos = retryPolicy.prepareTimeoutNanos();
     if (waitNanos > 0) {
-      RouterEnvironment.Cancellable timer =
-          router.timer().after(waitNanos, () -> all.complete(null));
+      // After a pause of this process, the second timer leaves time to read the waiting responses.
+      Runnable lastChance = () -> router.timer().after(waitNanos / 5, () -> all.complete(null));
+      RouterEnvironment.Cancellable timer = router.timer().after(waitNanos / 5 * 4, lastChance);
       var unused = all.thenRun(timer::cancel);
     }
     return all;

@@ -12,7 +12,6 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.Collections;
@@ -187,12 +186,8 @@ final class SharedCommit implements RetryPolicy {
               hasEnded = true;
               if (answer instanceof KvAnswer.Committed) {
                 policy.recordCommit(groups, context.nanoTime() - startNanos);
-              } else if (failsFast
-                  && answer instanceof Failed failed
-                  && EngineErrors.isGroupDown(failed)) {
-                policy.recordLate(failed.group());
               } else if (failsFast) {
-                policy.recordRejection(context.nanoTime());
+                policy.recordFailure(answer, context.nanoTime());
               }
               completeMembers(unswap(answer));
             })
@@ -308,6 +303,8 @@ final class SharedCommit implements RetryPolicy {
 
   @Override
   public void onRetry() {
-    members.forEach(member -> member.batch.onRetry());
+    if (!hasEnded) {
+      members.forEach(member -> member.batch.onRetry());
+    }
   }
 }

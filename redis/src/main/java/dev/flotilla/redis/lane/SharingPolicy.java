@@ -1,6 +1,10 @@
 package dev.flotilla.redis.lane;
 
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.redis.lane.SharedCommit.Member;
+import dev.flotilla.redis.runtime.EngineErrors;
 import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
@@ -15,9 +19,10 @@ import java.util.concurrent.TimeUnit;
  * <ol>
  *   <li>Every batch needs the transaction's primary group, because a Commit that was sent there
  *       cannot be withdrawn.
- *   <li>If another group is slow to prepare, the transaction aborts, and each batch retries alone.
- *   <li>Until that group commits again, batches that need it share only with batches that need
- *       exactly the same groups.
+ *   <li>If another group refuses or is slow to prepare, the transaction aborts, and each batch
+ *       retries alone.
+ *   <li>Until that group commits quickly again, batches that need it share only with batches that
+ *       need exactly the same groups.
  * </ol>
  *
  * <p>Thread-safe.
@@ -99,7 +104,9 @@ final class SharingPolicy {
   }
 
   synchronized void recordCommit(BitSet groups, long tookNanos) {
-    lateGroups.andNot(groups);
+    if (tookNanos < prepareTimeoutNanos()) {
+      lateGroups.andNot(groups);
+    }
     // The cap keeps the commits that have outlasted a failover from deciding the mean.
     usualCommitNanos += (Math.min(tookNanos, 2 * prepareTimeoutNanos()) - usualCommitNanos) / 8;
   }
@@ -108,7 +115,14 @@ final class SharingPolicy {
     lateGroups.set(group);
   }
 
-  void recordRejection(long nowNanos) {
-    suspendedUntilNanos = nowNanos + SUSPENSION_NANOS;
+  /** Records why a transaction of several batches has not committed. */
+  void recordFailure(KvAnswer answer, long nowNanos) {
+    // A group that refuses at once, as with a full disk, would otherwise abort the others forever.
+    if (answer instanceof Failed failed && failed.code() != FailureCode.KEY_LOCKED) {
+      recordLate(failed.group());
+    }
+    if (!(answer instanceof Failed failed && EngineErrors.isGroupDown(failed))) {
+      suspendedUntilNanos = nowNanos + SUSPENSION_NANOS;
+    }
   }
 }

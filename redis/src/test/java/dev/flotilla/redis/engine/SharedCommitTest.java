@@ -198,6 +198,20 @@ class SharedCommitTest {
   }
 
   @Test
+  void aGroupWithAFullDiskAbortsTheOthersOnlyOnce() {
+    groups.set(3, Trouble.DISK_FULL);
+    for (int round = 0; round < 2; round++) {
+      startRecording();
+      for (int i = 0; i < CLIENTS; i++) {
+        String other = key(i, i == 0 ? 3 : 1);
+        clients.get(i).send("MULTI", "SET " + key(i, 2) + " 0", "SET " + other + " 0", "EXEC");
+      }
+      clients.forEach(Client::await);
+    }
+    assertThat(multisPerTransaction()).containsExactly(2);
+  }
+
+  @Test
   void multisWaitTogetherForAnUnknownOutcome() {
     createCounters();
     groups.set(1, Trouble.ANSWERS_LOST);
