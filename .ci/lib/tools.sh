@@ -16,6 +16,7 @@ has_tool() {
   eslint) timeout 120 "${ESLINT[@]}" --version >/dev/null 2>&1 ;;
   network) on_path nft ip tc ;;
   strace) on_path strace ;;
+  spin) on_path spin gcc && [[ -e /usr/include/stdio.h ]] ;;
   faketime) compgen -G '/usr/lib/*/faketime/libfaketimeMT.so.1' >/dev/null ;;
   browser) on_path chromium chromedriver ;;
   etcd) on_path etcd etcdctl openssl curl && /usr/bin/python3 -c 'import etcd3' 2>/dev/null ;;
@@ -53,6 +54,7 @@ has_tool() {
 install_tool() {
   case "$1" in
   shellcheck | strace | haproxy) install_packages "$1" ;;
+  spin) install_packages spin gcc libc6-dev ;;
   promtool) install_packages prometheus ;;
   eslint) provide_node && run_job 300 "${ESLINT[@]}" --version ;;
   network) install_packages nftables iproute2 ;;
