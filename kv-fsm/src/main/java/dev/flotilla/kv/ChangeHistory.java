@@ -53,6 +53,9 @@ final class ChangeHistory {
    */
   private static final int NOTE = 0x20;
 
+  /** Marks the flush of the Redis database whose prefix is the key. */
+  private static final int FLUSH = NOTE | EVICTED;
+
   /** Marks a change that is followed by a note. */
   private static final int HAS_NOTE = 0x10;
 
@@ -126,6 +129,15 @@ final class ChangeHistory {
 
   void remove(byte[] recordKey, long revision, ValueType type) {
     add(KeyCodec.userKey(recordKey), revision, null, type.getNumber() | pendingFlags);
+  }
+
+  void recordFlush(ByteString prefix) {
+    add(prefix, 0, ByteString.EMPTY, FLUSH);
+  }
+
+  /** Records a flushed key's deletion, without the flags of the write that may have caused this. */
+  void removeFlushed(byte[] recordKey, long revision, ValueType type) {
+    add(KeyCodec.userKey(recordKey), revision, null, type.getNumber());
   }
 
   void expire(byte[] recordKey, DataRecord record) {
@@ -340,6 +352,9 @@ final class ChangeHistory {
             .setModRevision(changes.index(position))
             .setVersion(changes.revision(position));
     Event.Builder event = Event.newBuilder();
+    if (changes.tag(position) == FLUSH) {
+      return event.setKv(kv).setNote(ByteString.EMPTY).setFlushed(true).build();
+    }
     if (hasFlag(position, NOTE)) {
       event.setNote(requireNonNull(changes.value(position)));
     } else if (!changes.hasValue(position)) {

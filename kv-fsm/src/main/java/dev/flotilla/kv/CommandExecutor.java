@@ -74,6 +74,7 @@ final class CommandExecutor {
   private final ParticipantSteps participantSteps;
   private final PrimarySteps primarySteps;
   private final IntentSteps intentSteps;
+  private final FlushSteps flushes;
   private final RecordStore records;
 
   /** Applies the steps of slot migrations. */
@@ -95,8 +96,10 @@ final class CommandExecutor {
       KeyValues keyValues,
       MoveExecutor slotMoves,
       QuotaSteps quotas,
+      FlushSteps flushes,
       Runnable reclaimSpace) {
     this.quotas = quotas;
+    this.flushes = flushes;
     this.reclaimSpace = reclaimSpace;
     this.slotMoves = slotMoves;
     this.state = state;
@@ -151,6 +154,7 @@ final class CommandExecutor {
           primarySteps.commit(
               command.getCommit(), hasSession(command) ? new PrimarySession(command) : null);
       case LARGE_STEP -> intentSteps.execute(command.getLargeStep());
+      case PREPARE_FLUSH -> flushes.prepare(command.getPrepareFlush());
       case RESOLVE -> resolve(command.getResolve());
       case FORGET -> primarySteps.forget(command.getForget());
       case ABORT -> primarySteps.abort(command.getAbort().getAttempt());
@@ -169,6 +173,9 @@ final class CommandExecutor {
         if (command.getTick().getPacedSweep() && !fromClient) {
           state.advanceSweepMode(SweepMode.PACED);
         }
+        if (command.getTick().getSweepFlushed() && !fromClient) {
+          var _ = flushes.sweep();
+        }
         if (command.getTick().getReclaimSpace()) {
           reclaimSpace.run();
         }
@@ -186,6 +193,7 @@ final class CommandExecutor {
     if (lockResult.getStatus() != Status.STATUS_OK) {
       return lockResult;
     }
+    flushes.resolve(resolve);
     int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
     long keys = (long) before - records.intents().count();

@@ -21,6 +21,9 @@ import java.util.function.IntFunction;
 public final class CutDecisions {
   private final Map<Attempt, Set<SlotLock>> committed = new HashMap<>();
 
+  /** The mask of the databases that committed flushes have yet to empty, by slot. */
+  private final int[] flushes = new int[Slots.COUNT];
+
   private CutDecisions() {}
 
   /**
@@ -37,12 +40,24 @@ public final class CutDecisions {
         copy.get().scanDecisions(slot, cut::add);
       }
     }
+    // A flush's lock covers all slots of its old group, which the restore may divide.
+    Map<KvCopy, Integer> byGroup = new HashMap<>();
+    for (int slot = 0; slot < Slots.COUNT; slot++) {
+      Optional<KvCopy> copy = source.apply(slot);
+      if (copy.isPresent() && copy.get().owns(slot)) {
+        cut.flushes[slot] = byGroup.computeIfAbsent(copy.get(), old -> old.committedFlushes(cut));
+      }
+    }
     return cut;
   }
 
   private boolean add(byte[] key, byte[] value) {
     committed.put(KeyCodec.attemptOf(key), new HashSet<>(DecisionRecord.parse(value).locks()));
     return true;
+  }
+
+  int flushedDatabases(int slot) {
+    return flushes[slot];
   }
 
   boolean isCommitted(Attempt attempt, SlotLock lock) {

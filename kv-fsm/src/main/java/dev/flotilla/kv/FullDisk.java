@@ -12,12 +12,12 @@ final class FullDisk {
   private FullDisk() {}
 
   /**
-   * Returns whether the command frees disk space. Deletes, ticks (which remove expired keys),
-   * outgoing slot migrations and quota commands do. The steps that end a two-phase commit (Abort,
-   * Resolve to release its locks, and Forget to delete its decision) also count, because the
-   * transaction's keys can be neither read nor deleted while they are locked. So does a step that
-   * stores no value: its transaction may delete keys in other groups, and would fail if this group
-   * rejected the step.
+   * Returns whether the command frees disk space. Deletes, flushes, ticks (which remove expired
+   * keys), outgoing slot migrations and quota commands do. The steps that end a two-phase commit
+   * (Abort, Resolve to release its locks, and Forget to delete its decision) also count, because
+   * the transaction's keys can be neither read nor deleted while they are locked. So does a step
+   * that stores no value: its transaction may delete keys in other groups, and would fail if this
+   * group rejected the step.
    */
   static boolean freesSpace(byte[] bytes) {
     Command command = Messages.parse(Command.parser(), bytes);
@@ -27,6 +27,7 @@ final class FullDisk {
             || command.hasResolve()
             || command.hasForget()
             || command.hasAbort()
+            || command.hasPrepareFlush()
             || isTransactionStepWithOnly(command, FullDisk::storesNothing)
             // The commands that migrate slots, and those that manage storage quotas and evict keys,
             // are other message types, which parse as a Command without an operation.

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.RecordStore;
@@ -116,12 +117,14 @@ final class KeyListing {
       return invalid("a page has room for 1 to " + MAX_BYTES + " bytes");
     }
     ByteString end = range.end();
-    engine.scan(
-        KeyCodec.orderedIndexKey(range.start()),
-        end == null
-            ? RecordKeys.endOfPrefix(KeyCodec.ORDERED_INDEX)
-            : KeyCodec.orderedIndexKey(end),
-        (key, _) -> collect(key));
+    if (!hasOnlyFlushedKeys()) {
+      engine.scan(
+          KeyCodec.orderedIndexKey(range.start()),
+          end == null
+              ? RecordKeys.endOfPrefix(KeyCodec.ORDERED_INDEX)
+              : KeyCodec.orderedIndexKey(end),
+          (key, _) -> collect(key));
+    }
     int count = truncated ? names.size() - 1 : names.size();
     KeyLock lock = firstLock(truncated ? names.getLast() : end);
     KeyLock intent =
@@ -174,6 +177,17 @@ final class KeyListing {
               .build();
     }
     return truncated ? result.setNextKey(names.getLast()).build() : result.build();
+  }
+
+  /** Returns whether the range lies in a database that stores nothing but flushed keys. */
+  private boolean hasOnlyFlushedKeys() {
+    int database =
+        records.flushes().hasTombstones()
+            ? Databases.of(KeyCodec.dataKey(range.start()))
+            : Databases.NONE;
+    return database != Databases.NONE
+        && KeyInterval.ofPrefix(Databases.prefix(database)).covers(range)
+        && state.databaseCounters().isKnownToBeEmpty(database);
   }
 
   /**
@@ -246,6 +260,7 @@ final class KeyListing {
     return expired != null
         && !expired.contains(UnsafeByteOperations.unsafeWrap(recordKey))
         && !state.deferredExpiry().has(slot)
+        && !records.flushes().mayBeFlushed(recordKey)
         && state.locks().findLock(slot, name) == null;
   }
 
@@ -282,7 +297,8 @@ final class KeyListing {
   }
 
   /**
-   * Adds a key unless it has expired or its slot is not served. Returns false if the page is full.
+   * Adds a key unless it has expired or was flushed, or its slot is not served. Returns false if
+   * the page is full.
    */
   private boolean add(ByteString name) {
     if (readBytes >= MAX_READ_BYTES) {
@@ -298,11 +314,14 @@ final class KeyListing {
       result.addKeys(KeyInfo.newBuilder().setKey(name));
       return true;
     }
-    DataRecord record = records.data(recordKey);
+    DataRecord record = records.stored(recordKey);
     if (record == null) {
       throw new IllegalStateException("the index names a key that is not there");
     }
     readBytes += record.loadedBytes().length;
+    if (records.flushes().isFlushed(recordKey, record)) {
+      return true;
+    }
     if (!record.isLive(nowMillis) && !records.intents().suspendsExpiry(slot, name)) {
       return true;
     }

@@ -125,7 +125,7 @@ final class KeySizes {
     records++;
     readBytes += recordKey.length + value.length;
     DataRecord record = DataRecord.parse(value);
-    if (record.isLive(nowMillis)) {
+    if (record.isLive(nowMillis) && !state.locks().flushes().isFlushed(recordKey, record)) {
       count(key, record);
     }
     return true;

@@ -7,10 +7,13 @@ import dev.flotilla.kv.move.MoveState;
 import dev.flotilla.kv.move.MoveState.Phase;
 import dev.flotilla.kv.move.MoveStates;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.FlushLock;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.PartRecord;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
+import dev.flotilla.kv.record.Tombstone;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.range.KeyInterval;
@@ -179,10 +182,15 @@ public final class KvCopy {
    */
   public void scanKeys(int slot, KeyInterval range, BiPredicate<ByteString, DataRecord> visitor) {
     ByteString end = range.end();
+    byte[] stored = engine.get(KeyCodec.tombstone(slot));
+    Tombstone tombstone = stored == null ? Tombstone.NONE : Tombstone.parse(stored);
     engine.scan(
         KeyCodec.dataKey(slot, range.start()),
         end == null ? KeyCodec.afterData(slot) : KeyCodec.dataKey(slot, end),
-        (key, value) -> visitor.test(KeyCodec.userKey(key), DataRecord.parse(value)));
+        (key, value) -> {
+          DataRecord record = DataRecord.parse(value);
+          return tombstone.covers(key, record) || visitor.test(KeyCodec.userKey(key), record);
+        });
   }
 
   /**
@@ -241,6 +249,24 @@ public final class KvCopy {
   void scanDecisions(int slot, KvEngine.Visitor visitor) {
     // The fence key is used only as the upper bound: it sorts right after the slot's decisions.
     engine.scan(KeyCodec.firstDecision(slot), KeyCodec.fence(slot), visitor);
+  }
+
+  /** Returns the mask of the databases that committed flushes have locked in this group. */
+  int committedFlushes(CutDecisions cut) {
+    int databases = 0;
+    for (LockTable.Locks held : state.locks().locks().values()) {
+      FlushLock lock = state.locks().flushes().lock(held.recordKey());
+      if (lock != null
+          && state.owns(held.lock().getSlot())
+          && cut.isCommitted(KeyCodec.attemptOf(held.recordKey()), held.lock())) {
+        databases |= lock.databases();
+      }
+    }
+    return databases;
+  }
+
+  boolean owns(int slot) {
+    return state.owns(slot);
   }
 
   /**

@@ -117,6 +117,7 @@ public record KvRestore(
     KvState state = new KvState(engine, 0);
     RecordStore records = state.openRecords(new ExpiryIndex(state.stagedWrites()));
     ParticipantSteps steps = new ParticipantSteps(new KeyValues(state, records), records);
+    endFlushes(state, records, cut);
     int lockedKeys = state.locks().lockedKeys();
     int applied = 0;
     for (LockTable.Locks held : List.copyOf(state.locks().locks().values())) {
@@ -144,6 +145,21 @@ public record KvRestore(
             records.setFence(slot, new FenceRecord(records.fence(slot).ballot(), origin.index())));
     state.commit(origin);
     return new ResolvedLocks(applied, lockedKeys - applied);
+  }
+
+  /** Applies the committed flushes, drops all flush locks, and removes all flushed records. */
+  private void endFlushes(KvState state, RecordStore records, CutDecisions cut) {
+    FlushSteps flushes = new FlushSteps(state, records);
+    for (byte[] key : List.copyOf(state.locks().locks().keySet())) {
+      var _ = flushes.unlock(key);
+    }
+    state.slotTable().forEachOwned(slot -> flushes.addTombstone(slot, cut.flushedDatabases(slot)));
+    if (records.flushes().hasTombstones()) {
+      state.databaseCounters().recount();
+    }
+    while (flushes.sweep()) {
+      state.commit(origin);
+    }
   }
 
   /**
@@ -184,6 +200,9 @@ public record KvRestore(
     if (value instanceof DataRecord record) {
       // Count the new key in the statistics of its numbered Redis database, if it belongs to one.
       state.databaseCounters().beforeReplace(key, null, record);
+    }
+    if (kind.hidesKeys()) {
+      state.databaseCounters().recount(); // This state does not know which records are hidden.
     }
     kind.forEachIndexKey(key, value, indexKey -> index.accept(indexKey, EMPTY));
     state.summaries().add(key, value, index);

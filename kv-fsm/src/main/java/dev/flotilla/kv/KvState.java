@@ -5,6 +5,7 @@ import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.quota.QuotaGroup;
 import dev.flotilla.kv.quota.QuotaLedger;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.DueKeyIndex;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockTable;
@@ -48,7 +49,7 @@ final class KvState extends MovableState implements QuotaGroup {
    */
   private final SessionFilter sessionFilter;
 
-  private final LockTable locks = new LockTable(this);
+  private final LockTable locks = new LockTable(this, this::owns);
   private final RecordSummaries summaries = new RecordSummaries(this);
   private final DueKeyIndex fieldExpiryIndex = new DueKeyIndex(this);
   private final RecentWatches watches = new RecentWatches();
@@ -73,7 +74,7 @@ final class KvState extends MovableState implements QuotaGroup {
     super(engine);
     sessionFilter = new SessionFilter(this, memory.sessionFilterBits());
     reservations = new ReservationTable(shared.tryReserveBytes(), shared.releaseBytes());
-    databaseCounters = new DatabaseCounters(engine, this);
+    databaseCounters = new DatabaseCounters(engine, this, locks.flushes());
     invalidationLog = new InvalidationLog(memory.invalidations());
     watchHistory = new ChangeHistory(memory.historyBytes(), shared.largeValues());
     quotas = new QuotaLedger(this, this, memory.accessTimeBytes());
@@ -115,6 +116,16 @@ final class KvState extends MovableState implements QuotaGroup {
   protected void invalidateCaches(int slot) {
     slotRevisions[slot] = NOT_LOADED;
     sessionFilter.reset(slot);
+  }
+
+  @Override
+  protected void invalidateKeyCounts() {
+    databaseCounters.recount();
+  }
+
+  @Override
+  public int flushedDatabases(int slot) {
+    return locks.flushes().tombstone(slot).databases();
   }
 
   @Override
@@ -204,6 +215,11 @@ final class KvState extends MovableState implements QuotaGroup {
         summaries,
         quotas.andThen(databaseCounters).andThen(fieldExpiryIndex),
         watchHistory::expire,
+        (key, record) ->
+            watchHistory.removeFlushed(
+                key,
+                locks.flushes().tombstone(KeyCodec.slotOf(key)).revision(Databases.of(key)),
+                record.type()),
         invalidationLog);
   }
 

@@ -80,6 +80,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private final KvOptions options;
   private final RecordStore records;
   private final CommandExecutor commands;
+  private final FlushSteps flushes;
   private final QueryExecutor queries;
   private final MoveQueries moveQueries;
   private final InvalidationLogQueries rollCalls;
@@ -136,6 +137,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     records = state().openRecords(expiry());
     KeyValues keyValues = new KeyValues(state(), records);
     quotas = new QuotaSteps(engine, state(), state(), state().quotas(), records, keyValues::evict);
+    flushes = new FlushSteps(state(), records);
     commands =
         new CommandExecutor(
             state(),
@@ -143,6 +145,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
             keyValues,
             new MoveExecutor(state(), records.sessions(), records),
             quotas,
+            flushes,
             this::reclaimSpace);
     moveQueries = new MoveQueries(state());
     rollCalls = new InvalidationLogQueries(state(), records, engine::readsAreSlow);
@@ -362,6 +365,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (quotaScanStep != null) {
       return Optional.of(new Wake(0, quotaScanStep));
     }
+    Optional<Wake> expiryTick = wakeForSweep();
+    // A step of the flush's sweep is a tick too, so it wins a tie.
+    return flushes
+        .wake()
+        .filter(step -> expiryTick.isEmpty() || step.atMillis() <= expiryTick.get().atMillis())
+        .or(() -> expiryTick);
+  }
+
+  private Optional<Wake> wakeForSweep() {
     // The tick for the earliest expiry, if any.
     Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
     int level = options.featureLevel().getAsInt();

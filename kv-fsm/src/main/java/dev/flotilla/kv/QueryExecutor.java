@@ -11,7 +11,9 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.txn.TxnQueries;
+import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.Get;
+import dev.flotilla.proto.kv.v1.ListDueKeys;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.QuotaResult;
@@ -19,6 +21,7 @@ import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.ReadEvents;
 import dev.flotilla.proto.mvcc.v1.StoreState;
 import dev.flotilla.proto.operation.ValueTypes;
+import dev.flotilla.range.KeyInterval;
 import dev.flotilla.slot.Slots;
 import java.util.function.Supplier;
 
@@ -110,11 +113,7 @@ final class QueryExecutor {
       case COUNT ->
           counts.answer(query.getCount(), nowMillis, result(state, Status.STATUS_OK, nowMillis));
       // The Redis hashes that have expired fields to remove.
-      case DUE_KEYS ->
-          result(state, Status.STATUS_OK, nowMillis)
-              .setDueKeys(
-                  state.fieldExpiryIndex().list(query.getDueKeys(), nowMillis, state::serves))
-              .build();
+      case DUE_KEYS -> dueKeys(query.getDueKeys(), nowMillis);
       // Storage quota queries have a separate message type, so the bytes are parsed again.
       case OP_NOT_SET -> {
         QuotaResult quotaResult = quotas.query(bytes, fromNode, nowMillis);
@@ -123,9 +122,31 @@ final class QueryExecutor {
     };
   }
 
+  private QueryResult dueKeys(ListDueKeys query, long nowMillis) {
+    DueKeyPage page = state.fieldExpiryIndex().list(query, nowMillis, state::serves);
+    DueKeyPage.Builder visible = page.toBuilder().clearKeys();
+    for (ByteString name : page.getKeysList()) {
+      byte[] key = KeyCodec.dataKey(name);
+      if (!records.flushes().mayBeFlushed(key) || records.data(key) != null) {
+        visible.addKeys(name);
+      }
+    }
+    return result(state, Status.STATUS_OK, nowMillis).setDueKeys(visible).build();
+  }
+
   /** Lists a page of keys: slot by slot if the query names slots, and otherwise in key order. */
   private QueryResult list(Query query, long nowMillis) {
     state.countRequest();
+    ByteString end = query.getList().getTo();
+    KeyLock flush =
+        records
+            .flushes()
+            .findLock(new KeyInterval(query.getList().getFrom(), end.isEmpty() ? null : end));
+    if (flush != null && mustWaitFor(flush, query, nowMillis)) {
+      return result(state, Status.STATUS_SLOT_MOVING, nowMillis)
+          .setLocked(KeyListing.describeBlockingLock(state, flush))
+          .build();
+    }
     if (query.getList().hasSlots()) {
       return new SlotListing(engine, state, records, query, nowMillis).run();
     }

@@ -39,8 +39,9 @@
  *       and CONFIG GET reports {@code Egx} until the setting is first changed. Without {@code E}
  *       and {@code g}, the {@code del} event may be omitted for a key that one commit both creates
  *       and removes. An invalidation may be sent for a key that has not changed, and a flush
- *       invalidates each key by name. A SET whose expiry is in the past sends only {@code del}.
- *       {@code tracking-table-max-keys} applies to one balancer, until that balancer stops.
+ *       invalidates each key by name, and a large one also all keys at once. A SET whose expiry is
+ *       in the past sends only {@code del}. {@code tracking-table-max-keys} applies to one
+ *       balancer, until that balancer stops.
  *   <li><b>Subscriber counts.</b> The subscribers of another balancer are counted after a second,
  *       and for up to ten seconds after that balancer has stopped. Each balancer reports as many of
  *       its oldest channels of each kind as fit into 32 KiB. A script or MULTI sees only the counts

@@ -93,7 +93,9 @@ public record Scenario(
      * Records cost time, and the disks read slowly, so that nodes prefetch and hold background work
      * back.
      */
-    WORK_COSTS
+    WORK_COSTS,
+    /** Additional Redis clients check that FLUSHDB is atomic. */
+    REDIS_FLUSHES
   }
 
   public Scenario {

@@ -154,6 +154,9 @@ public final class Simulation {
       if (scenario.features().contains(Scenario.Feature.FIELD_EXPIRY)) {
         elastic.addFieldExpiry();
       }
+      if (scenario.features().contains(Scenario.Feature.REDIS_FLUSHES)) {
+        elastic.addFlushes();
+      }
       if (scenario.features().contains(Scenario.Feature.REDIS_BURSTS)) {
         // Replaces the other Redis clients with bursts of concurrent writes.
         elastic.addRedisBursts();

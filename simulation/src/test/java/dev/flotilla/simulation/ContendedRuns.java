@@ -117,6 +117,21 @@ public final class ContendedRuns {
         services);
   }
 
+  /** Returns the scenario with Redis clients, of which some flush a database. */
+  public static Scenario ofFlushes(Scenario run) {
+    return ofRedis(run).withWorkload(workload(4, 400)).with(Scenario.Feature.REDIS_FLUSHES);
+  }
+
+  /** Cuts are taken while the steps of flushes are delayed. */
+  public static Scenario cutsOfFlushes(long seed) {
+    Scenario run = cuts(seed);
+    List<Fault> faults = new ArrayList<>(run.faults());
+    faults.removeIf(fault -> fault.kind() == Kind.COORDINATOR_DIES);
+    faults.add(fault(Kind.TXN_TROUBLE, START, 9_000, 0, 20));
+    faults.add(fault(Kind.HASTY_RESOLVERS, START, 9_000, 0, 60));
+    return ofFlushes(run.withFaults(faults));
+  }
+
   /** Returns the scenario with expiring hash fields, and with one group's clock ahead. */
   public static Scenario ofExpiringFields(Scenario run) {
     List<Fault> faults = new ArrayList<>(run.faults());

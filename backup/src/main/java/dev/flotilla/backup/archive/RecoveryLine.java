@@ -3,6 +3,7 @@ package dev.flotilla.backup.archive;
 import com.google.protobuf.ByteString;
 import dev.flotilla.backup.format.ArchiveException;
 import dev.flotilla.kv.move.MoveExecutor;
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.archive.v1.ArchivedCut;
 import dev.flotilla.proto.archive.v1.CutPosition;
@@ -10,6 +11,7 @@ import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.range.KeyInterval;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -105,6 +107,14 @@ final class RecoveryLine {
         // the key to be unchanged since the balancer read it.
         if (!command.getDelete().hasCondition()
             && command.getDelete().getKey().startsWith(prefix)
+            && position.timestampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
+          lineMillis = Math.min(lineMillis, position.timestampMillis);
+        }
+      }
+      case PREPARE_FLUSH -> {
+        addStep(command.getPrepareFlush().getAttempt(), position, Phase.PREPARE);
+        int restored = Databases.overlapping(KeyInterval.ofPrefix(prefix));
+        if ((command.getPrepareFlush().getDatabases() & restored) != 0
             && position.timestampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
           lineMillis = Math.min(lineMillis, position.timestampMillis);
         }

@@ -62,10 +62,15 @@ final class RollForwardTest {
   }
 
   private List<Long> gainedBy(long millis) throws IOException {
+    return gainedBy(millis, "a/");
+  }
+
+  private List<Long> gainedBy(long millis, String prefix) throws IOException {
     DamageFallback detour = DamageFallback.of(rig.archive, rig.archive.generations());
     RestorePoint cut = detour.choose(new RestoreGoal.Time(start + millis));
     RestorePoint point =
-        rig.archive.verify(detour.rollForward(cut, start + millis, ByteString.copyFromUtf8("a/")));
+        rig.archive.verify(
+            detour.rollForward(cut, start + millis, ByteString.copyFromUtf8(prefix)));
     assertThat(point.notices()).isEmpty();
     return Stream.of(1, 2)
         .map(group ->
@@ -82,6 +87,20 @@ final class RollForwardTest {
     write(2, 2_000, TICK);
     archive();
     assertThat(gainedBy(2_000)).containsExactly(2L, 1L);
+  }
+
+  @Test
+  void anAtomicFlushIsLeftOutAlthoughAllGroupsClocksAreBehind() throws IOException {
+    Command.Builder flush = Command.newBuilder();
+    flush.getPrepareFlushBuilder().setAttempt(ATTEMPT).setDatabases(1);
+    write(1, 1_800, TICK);
+    write(1, 1_900, flush);
+    write(2, 1_850, TICK);
+    write(2, 1_950, flush);
+    archive();
+
+    assertThat(gainedBy(2_000, "redis/0/")).containsExactly(1L, 1L);
+    assertThat(gainedBy(2_000, "redis/1/")).containsExactly(2L, 2L);
   }
 
   @Test

@@ -28,6 +28,8 @@ import org.jspecify.annotations.Nullable;
  * phase.
  */
 final class CopyPhase {
+  private static final long FLUSH_PAUSE_MILLIS = 5;
+
   /** The maximum number of imports that may be in flight while the next page is exported. */
   private static final int MAX_PENDING_IMPORTS = 2;
 
@@ -223,8 +225,7 @@ final class CopyPhase {
                   limitNanos,
                   () -> sealed.completeExceptionally(MoveFailure.tooBusy(timeoutMessage)));
           Freeze.Builder freeze = Freeze.newBuilder().addAllSlots(move.getSlotsList());
-          return calls.command(
-              move.getSource(), move.getId(), MoveCommand.newBuilder().setFreeze(freeze));
+          return sendWhenDue(move.getSource(), MoveCommand.newBuilder().setFreeze(freeze));
         })
         .thenApply(result -> calls.requireOk(move.getSource(), result));
   }
@@ -253,20 +254,27 @@ final class CopyPhase {
   private CompletableFuture<MoveResult> send(Page page) {
     ImportPage.Builder step =
         ImportPage.newBuilder().addAllSlots(move.getSlotsList()).setPage(page);
+    return sendWhenDue(
+        move.getTarget(),
+        MoveCommand.newBuilder().setImportPage(step).setBackground(isBackground()));
+  }
+
+  /** Repeats a step while the group's clock is behind the seal, or a flush has locked the group. */
+  private CompletableFuture<MoveResult> sendWhenDue(int group, MoveCommand.Builder step) {
     return calls
-        .command(
-            move.getTarget(),
-            move.getId(),
-            MoveCommand.newBuilder().setImportPage(step).setBackground(isBackground()))
+        .command(group, move.getId(), step)
         .thenCompose(result -> {
           if (result.getStatus() != MoveStatus.MOVE_STATUS_EARLY || sealed.isDone()) {
             return completedFuture(result);
           }
-          long behindMillis = page.getSeal().getClockMillis() - result.getClockMillis();
+          long behindMillis =
+              step.getImportPage().getPage().getSeal().getClockMillis() - result.getClockMillis();
           return context
               .timers()
-              .sleep(TimeUnit.MILLISECONDS.toNanos(behindMillis))
-              .thenCompose(_ -> send(page));
+              .sleep(
+                  TimeUnit.MILLISECONDS.toNanos(
+                      behindMillis > 0 ? behindMillis : FLUSH_PAUSE_MILLIS))
+              .thenCompose(_ -> sendWhenDue(group, step));
         });
   }
 }

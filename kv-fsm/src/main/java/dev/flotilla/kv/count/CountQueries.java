@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 
 /**
  * Answers {@link CountKeyspace}, the query behind Redis's DBSIZE and INFO, from a replica's
@@ -91,11 +92,12 @@ public final class CountQueries {
 
   /**
    * Returns whether the counter of due keys is accurate. Moves and intents suspend the expiry of
-   * some keys, which the counter does not track.
+   * some keys, and flushes hide some, which the counter does not track.
    */
   private boolean canUseDueCounter() {
     return !state.slotMigrations().hasMovingSlots()
         && !state.deferredExpiry().hasEntriesToReinsert()
+        && !records.flushes().hasTombstones()
         && records.intents().count() == 0;
   }
 
@@ -111,6 +113,7 @@ public final class CountQueries {
       byte[] key = due.recordKey();
       int database = DueKeyCounter.databaseOf(key);
       if (database != Databases.NONE
+          && (!records.flushes().mayBeFlushed(key) || records.data(key) != null)
           && !state.slotMigrations().isMoving(KeyCodec.slotOf(key))
           && !records.intents().suspendsExpiry(KeyCodec.slotOf(key), KeyCodec.userKey(key))) {
         totals.add(-1, database, due.atMillis());
@@ -138,7 +141,10 @@ public final class CountQueries {
             .filter(lock -> lock.writes() || lock.isPastExpiry(nowMillis))
             .filter(lock -> !state.slotMigrations().isMoving(lock.lock().getSlot()))
             .mapToLong(lock -> lock.isPastExpiry(nowMillis) ? 0 : preparedAtMillis(lock));
-    return LongStream.concat(lockTimes, intentTimes).min();
+    LongStream flushTimes =
+        Stream.ofNullable(records.flushes().oldestLock(Databases.bit(database)))
+            .mapToLong(lock -> lock.getValue().preparedAtMillis());
+    return LongStream.concat(LongStream.concat(lockTimes, intentTimes), flushTimes).min();
   }
 
   private long preparedAtMillis(KeyLock lock) {

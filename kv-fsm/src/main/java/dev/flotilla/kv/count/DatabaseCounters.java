@@ -5,6 +5,7 @@ import dev.flotilla.kv.move.MovableState;
 import dev.flotilla.kv.move.MoveState;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.Databases;
+import dev.flotilla.kv.record.FlushTable;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyListener;
 import dev.flotilla.kv.state.RecordReader;
@@ -36,6 +37,7 @@ public final class DatabaseCounters implements KeyListener {
   /** The group's replicated state, including its slot migrations. */
   private final MovableState state;
 
+  private final FlushTable flushes;
   private final DueKeyCounter dueKeyCounter;
 
   /**
@@ -51,8 +53,9 @@ public final class DatabaseCounters implements KeyListener {
   /** The cumulative number of keys that were removed or overwritten after they had expired. */
   private long expiredKeys;
 
-  public DatabaseCounters(KvEngine engine, MovableState state) {
+  public DatabaseCounters(KvEngine engine, MovableState state, FlushTable flushes) {
     this.engine = engine;
+    this.flushes = flushes;
     this.state = state;
     dueKeyCounter = new DueKeyCounter(state);
   }
@@ -77,9 +80,7 @@ public final class DatabaseCounters implements KeyListener {
    * missing.
    */
   public void load(RecordReader header) {
-    stored = ofAllSlots();
-    outgoing = ofNoSlots();
-    incoming = ofNoSlots();
+    recount();
     expiredKeys = 0;
     dueKeyCounter.reset();
     if (!header.atEnd() && header.readByte() == VERSION) {
@@ -90,6 +91,34 @@ public final class DatabaseCounters implements KeyListener {
     }
   }
 
+  /** Discards the counts, and starts the scan that rebuilds them. */
+  public void recount() {
+    stored = ofAllSlots();
+    outgoing = ofNoSlots();
+    incoming = ofNoSlots();
+  }
+
+  /** Called when the databases in the mask have been flushed in all slots that the group owns. */
+  public void onFlushed(int databases) {
+    if (state.slotMigrations().hasMovingSlots()) {
+      recount(); // The counts include the keys of slots that the group does not own.
+      return;
+    }
+    outgoing = ofNoSlots();
+    incoming = ofNoSlots();
+    for (int database : Databases.inMask(databases)) {
+      stored.totals().clear(database);
+    }
+  }
+
+  public boolean isKnownToBeEmpty(int database) {
+    return stored.isComplete() && stored.totals().keys(database) == 0;
+  }
+
+  private @Nullable DataRecord unlessFlushed(byte[] key, @Nullable DataRecord record) {
+    return record == null || flushes.isFlushed(key, record) ? null : record;
+  }
+
   /** Appends the counters to the header, unless there is nothing to count. */
   public void writeTo(RecordWriter header) {
     if (expiredKeys != 0 || !stored.isComplete() || !stored.totals().isEmpty()) {
@@ -98,11 +127,13 @@ public final class DatabaseCounters implements KeyListener {
   }
 
   @Override
-  public void beforeReplace(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
+  public void beforeReplace(byte[] key, @Nullable DataRecord old, @Nullable DataRecord next) {
     int database = Databases.of(key);
     if (database == Databases.NONE) {
       return;
     }
+    DataRecord before = unlessFlushed(key, old);
+    DataRecord after = unlessFlushed(key, next);
     stored.replace(database, key, before, after);
     outgoing.replace(database, key, before, after);
     incoming.replace(database, key, before, after);
@@ -120,7 +151,7 @@ public final class DatabaseCounters implements KeyListener {
    * time it becomes leader.
    */
   public void afterCommit() {
-    stored.advance(engine, RECORDS_PER_COMMIT);
+    stored.advance(engine, flushes, RECORDS_PER_COMMIT);
   }
 
   long expiredKeys() {
@@ -134,7 +165,7 @@ public final class DatabaseCounters implements KeyListener {
     outgoing = counterFor(state.slotMigrations().outgoing(), outgoing);
     incoming = counterFor(state.slotMigrations().incoming(), incoming);
     for (SlotSetCounter counter : List.of(stored, outgoing, incoming)) {
-      if (!counter.advance(engine, RECORDS_PER_QUERY)) {
+      if (!counter.advance(engine, flushes, RECORDS_PER_QUERY)) {
         return null;
       }
     }
@@ -161,7 +192,9 @@ public final class DatabaseCounters implements KeyListener {
       DatabaseTotals found = new DatabaseTotals();
       for (byte[] key : keys) {
         byte[] value = counter.covers(key) ? engine.get(key) : null;
-        if (value != null && Databases.of(key) != Databases.NONE) {
+        if (value != null
+            && Databases.of(key) != Databases.NONE
+            && !flushes.isFlushed(key, DataRecord.parse(value))) {
           found.add(1, Databases.of(key), DataRecord.parse(value).keyExpiryMillis());
         }
       }

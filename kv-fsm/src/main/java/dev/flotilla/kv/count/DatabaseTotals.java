@@ -38,6 +38,12 @@ final class DatabaseTotals {
     }
   }
 
+  void clear(int database) {
+    keys[database] = 0;
+    keysWithTtl[database] = 0;
+    deadlineSeconds[database] = 0;
+  }
+
   long keys(int database) {
     return keys[database];
   }

@@ -3,6 +3,7 @@ package dev.flotilla.kv.count;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.Databases;
+import dev.flotilla.kv.record.FlushTable;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
@@ -80,34 +81,36 @@ final class SlotSetCounter {
    *
    * @return whether the scan is complete
    */
-  boolean advance(KvEngine engine, int records) {
+  boolean advance(KvEngine engine, FlushTable flushes, int records) {
     if (!isComplete()) {
       budget = records;
       // Within a series, the ascending scans of the slots share one iterator, which is cheaper.
-      engine.scanSeries(() -> scan(engine));
+      engine.scanSeries(() -> scan(engine, flushes));
     }
     return isComplete();
   }
 
-  private void scan(KvEngine engine) {
+  private void scan(KvEngine engine, FlushTable flushes) {
     for (byte[] from = cursor; from != null && budget > 0; from = cursor) {
       int slot = KeyCodec.slotOf(from);
       // The visitor moves the cursor back if the budget runs out within this slot.
       cursor = firstKeyFrom(slot + 1);
-      engine.scan(from, KeyCodec.dataKey(slot, Databases.END), this::visit);
+      engine.scan(
+          from, KeyCodec.dataKey(slot, Databases.END), (key, value) -> visit(key, value, flushes));
       budget -= SEEK_COST;
     }
   }
 
-  private boolean visit(byte[] key, byte[] value) {
+  private boolean visit(byte[] key, byte[] value, FlushTable flushes) {
     if (budget <= 0) {
       cursor = key;
       return false;
     }
     budget -= 1 + value.length / BYTES_PER_UNIT;
     int database = Databases.of(key);
-    if (database != Databases.NONE) {
-      totals.add(1, database, DataRecord.parse(value).keyExpiryMillis());
+    DataRecord record = DataRecord.parse(value);
+    if (database != Databases.NONE && !flushes.isFlushed(key, record)) {
+      totals.add(1, database, record.keyExpiryMillis());
     }
     return true;
   }

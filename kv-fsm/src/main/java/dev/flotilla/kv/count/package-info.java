@@ -17,6 +17,10 @@
  * migration is importing or deleting. A query subtracts these keys, which it counts with the same
  * kind of scan, once per migration. Per-slot counters would save that scan, but would cost an
  * additional stored record per write.
+ *
+ * <p><b>Flushes.</b> The counters ignore flushed records, so a flush sets them to zero. A migration
+ * copies and deletes tombstones separately from the records that they hide, so the counters are
+ * rebuilt if it meets one.
  */
 @NullMarked
 package dev.flotilla.kv.count;

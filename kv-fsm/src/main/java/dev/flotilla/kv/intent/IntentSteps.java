@@ -150,6 +150,11 @@ public final class IntentSteps {
         result.addWaitingOps(i).setMustAbort(result.getMustAbort() || isOlder(other, step));
         continue;
       }
+      if (ownIntent == null && records.flushes().findLock(key) != null) {
+        // A flush that waits for this transaction's other intents soon releases its lock.
+        result.addWaitingOps(i);
+        continue;
+      }
       addedBySlot.merge(slot, ownIntent == null ? 1 : 0, Integer::sum);
       // The intent queues behind the lock of an ordinary (not large) transaction, and is granted by
       // a later Lock step.

@@ -69,6 +69,9 @@ public abstract class MovableState extends ReplicatedState {
    */
   protected abstract void invalidateCaches(int slot);
 
+  /** Called when a move has replaced a tombstone, which changes which stored keys count. */
+  protected abstract void invalidateKeyCounts();
+
   /**
    * Called when client access to moving slots is blocked or unblocked. Access is blocked while the
    * group waits for the move to be committed or aborted.

@@ -113,6 +113,9 @@ public final class MoveExecutor {
     if (!state.ownsAll(slots)) {
       return refused("it does not own the slots");
     }
+    if (store.flushes().isLocked()) {
+      return lockedByFlush();
+    }
     // Client sessions, which deduplicate retries, are records of their slots, but their changes are
     // buffered until the end of the apply batch. Write the changes now. Otherwise a Trim later in
     // this batch could delete the sessions, and the buffer would then recreate them.
@@ -196,6 +199,9 @@ public final class MoveExecutor {
       // earlier clock, that key would reappear.
       return MoveAnswers.of(MoveStatus.MOVE_STATUS_EARLY).setMessage("its clock is behind");
     }
+    if (page.hasSeal() && store.flushes().isLocked()) {
+      return lockedByFlush();
+    }
     List<SlotRecord> records = SlotRecord.decode(page.getRecords());
     if (!records.stream().allMatch(record -> incoming.slots().get(KeyCodec.slotOf(record.key())))) {
       return refused("a page has a record of another slot");
@@ -221,6 +227,11 @@ public final class MoveExecutor {
             page.getSeal().getFrozenIndex(),
             ByteString.copyFrom(highest)));
     return result;
+  }
+
+  /** Holds off a handover, because a flush's lock covers exactly the slots that the group owns. */
+  private static MoveResult.Builder lockedByFlush() {
+    return MoveAnswers.of(MoveStatus.MOVE_STATUS_EARLY).setMessage("a flush has locked it");
   }
 
   private static MoveResult.Builder verifyDigest(long digest, Page last) {
@@ -301,6 +312,9 @@ public final class MoveExecutor {
     RecordKind kind = RecordKind.of(key);
     if (kind.isCached()) {
       state.invalidateCaches(KeyCodec.slotOf(key));
+    }
+    if (kind.hidesKeys()) {
+      state.invalidateKeyCounts();
     }
     return store.replace(
         key, before == null ? null : kind.parse(before), after == null ? null : kind.parse(after));

@@ -11,6 +11,9 @@ public interface QuotaGroup {
   /** Returns whether clients may read and write the slot in this group. */
   boolean serves(int slot);
 
+  /** Returns the mask of the Redis databases of which the slot may store flushed keys. */
+  int flushedDatabases(int slot);
+
   /** Returns the slot's revision, which increases with every write to the slot. */
   long revision(int slot);
 

@@ -157,7 +157,7 @@ public final class QuotaSteps {
         next < Math.min(names.size(), MAX_SCAN_KEYS) && bytes < MAX_SCAN_BYTES;
         next++) {
       byte[] key = KeyCodec.dataKey(names.get(next));
-      DataRecord record = Objects.requireNonNull(records.data(key));
+      DataRecord record = Objects.requireNonNull(records.stored(key));
       // Count the key as if it had just been created, with no previous record.
       ledger.count(quota, counter, key, null, record);
       bytes += record.valueBytes();

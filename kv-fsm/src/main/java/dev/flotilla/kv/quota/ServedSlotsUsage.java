@@ -1,7 +1,9 @@
 package dev.flotilla.kv.quota;
 
+import dev.flotilla.kv.record.Databases;
 import dev.flotilla.proto.kv.v1.QuotaMeasure;
 import dev.flotilla.proto.operation.QuotaLimits;
+import dev.flotilla.range.KeyInterval;
 import java.util.Objects;
 
 /**
@@ -10,31 +12,40 @@ import java.util.Objects;
  * group may already count them. If this group did too, they would count twice towards the quota,
  * and could cause needless evictions.
  *
+ * <p>A slot's count includes flushed keys until they are swept. The slot is left out until then, so
+ * that no write is refused and no key is evicted for bytes that are already deleted.
+ *
  * <p>The ledger holds the counts per slot and quota. The measure selects what is counted, such as
  * all keys or only those with a TTL.
  */
 final class ServedSlotsUsage {
-  private final long[] frozenBytes = new long[QuotaLimits.MAX_QUOTAS];
-  private final long[] frozenKeys = new long[QuotaLimits.MAX_QUOTAS];
+  private final long[] omittedBytes = new long[QuotaLimits.MAX_QUOTAS];
+  private final long[] omittedKeys = new long[QuotaLimits.MAX_QUOTAS];
   private final QuotaMeasure measure;
 
   ServedSlotsUsage(QuotaLedger ledger, QuotaGroup group, QuotaMeasure measure) {
     this.measure = measure;
+    int[] databases = new int[QuotaLimits.MAX_QUOTAS];
+    for (QuotaState quota : ledger.all()) {
+      databases[quota.id] = Databases.overlapping(KeyInterval.ofPrefix(quota.prefix));
+    }
     ledger
         .countsBy(measure)
         .forEach(
-            slot -> group.owns(slot) && !group.serves(slot),
-            (_, id, bytes, keys) -> {
-              frozenBytes[id] += bytes;
-              frozenKeys[id] += keys;
+            slot -> group.owns(slot) && (!group.serves(slot) || group.flushedDatabases(slot) != 0),
+            (slot, id, bytes, keys) -> {
+              if (!group.serves(slot) || (group.flushedDatabases(slot) & databases[id]) != 0) {
+                omittedBytes[id] += bytes;
+                omittedKeys[id] += keys;
+              }
             });
   }
 
   long bytes(QuotaState quota) {
-    return Objects.requireNonNull(quota.counter(measure)).bytes - frozenBytes[quota.id];
+    return Objects.requireNonNull(quota.counter(measure)).bytes - omittedBytes[quota.id];
   }
 
   long keys(QuotaState quota) {
-    return Objects.requireNonNull(quota.counter(measure)).keys - frozenKeys[quota.id];
+    return Objects.requireNonNull(quota.counter(measure)).keys - omittedKeys[quota.id];
   }
 }

@@ -221,9 +221,11 @@ final class VictimSearch {
         break;
       }
       byte[] key = KeyCodec.dataKey(name);
-      DataRecord record = Objects.requireNonNull(records.data(key));
+      DataRecord record = Objects.requireNonNull(records.stored(key));
       readBytes += record.isCollection() ? record.valueBytes() : record.loadedBytes().length;
-      if (record.isLive(nowMillis) && evictable.includes(record)) {
+      if (record.isLive(nowMillis)
+          && !records.flushes().isFlushed(key, record)
+          && evictable.includes(record)) {
         candidates.add(
             new Candidate(
                 Victim.newBuilder().setKey(name).setChangeRevision(record.changeRevision()).build(),

@@ -29,7 +29,7 @@ public final class KeyCodec {
    */
   public static final int DEFERRED_EXPIRY = 0xFFFC;
 
-  /** Key prefix of the index of locks and decisions. */
+  /** Key prefix of the index of locks, decisions and tombstones. */
   public static final int TXN_INDEX = 0xFFFB;
 
   /**
@@ -121,6 +121,14 @@ public final class KeyCodec {
   /** Returns the key of an attempt's lock record in a slot. */
   public static byte[] locks(int slot, Attempt attempt) {
     return attemptKey(slot, RecordKind.LOCKS, attempt);
+  }
+
+  public static byte[] flushLock(int slot, Attempt attempt) {
+    return attemptKey(slot, RecordKind.FLUSH_LOCK, attempt);
+  }
+
+  public static byte[] tombstone(int slot) {
+    return allocateKey(slot, RecordKind.TOMBSTONE, PREFIX_BYTES);
   }
 
   /** Returns the key of the record that summarizes an attempt's intents in a slot. */

@@ -46,7 +46,7 @@ public final class LockTable {
               : compareKeys(one.recordKey, other.recordKey);
 
   /**
-   * The in-memory metadata of one {@link LockRecord} or {@link IntentHeader}.
+   * The in-memory metadata of one {@link LockRecord}, {@link IntentHeader} or {@link FlushLock}.
    *
    * @param lock the slot and the lock number, which is the slot's revision when the locks were
    *     taken
@@ -85,9 +85,11 @@ public final class LockTable {
       new TreeMap<>(Arrays::compareUnsigned);
   private final ReplicatedState state;
   private final IntentTable intents;
+  private final FlushTable flushes;
   private long keyBytes;
 
-  public LockTable(ReplicatedState state) {
+  public LockTable(ReplicatedState state, IntPredicate ownedSlots) {
+    this.flushes = new FlushTable(ownedSlots);
     this.state = state;
     this.intents = new IntentTable(state);
   }
@@ -96,9 +98,14 @@ public final class LockTable {
     return intents;
   }
 
+  public FlushTable flushes() {
+    return flushes;
+  }
+
   /** Rebuilds the table from the stored index of locks and decisions. */
   public void load() {
     intents.clear();
+    flushes.clear();
     lockedSlots.clear();
     keys.clear();
     ordered = null;
@@ -118,7 +125,6 @@ public final class LockTable {
         throw new IllegalStateException("the index names a lock or a decision that is not there");
       }
       RecordKind kind = RecordKind.of(key);
-      // Calls replaceLocks, replaceHeader or replaceDecision, depending on the record's kind.
       kind.updateLockTable(key, null, kind.parse(stored), this);
     }
   }
@@ -151,19 +157,36 @@ public final class LockTable {
   }
 
   void replaceHeader(byte[] recordKey, @Nullable IntentHeader after) {
-    int slot = KeyCodec.slotOf(recordKey);
     intents.replaceHeader(recordKey, after);
+    unlist(recordKey);
+    if (after != null) {
+      list(recordKey, after.lockNumber(), after.createdAtMillis());
+    }
+  }
+
+  void replaceFlushLock(byte[] recordKey, @Nullable FlushLock after) {
+    flushes.replaceLock(recordKey, after);
+    unlist(recordKey);
+    if (after != null) {
+      list(recordKey, after.number(), after.preparedAtMillis());
+    }
+  }
+
+  private void unlist(byte[] recordKey) {
     Locks old = locks.remove(recordKey);
     if (old != null) {
-      headersByAge.remove(old);
+      (old.isIntentHeader() ? headersByAge : byAge).remove(old);
     }
-    if (after != null) {
-      SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(after.lockNumber()).build();
-      Locks header = new Locks(recordKey, lock, after.createdAtMillis());
-      locks.put(recordKey, header);
-      headersByAge.add(header);
-    }
-    updateLockedSlot(slot);
+    updateLockedSlot(KeyCodec.slotOf(recordKey));
+  }
+
+  private void list(byte[] recordKey, long number, long sinceMillis) {
+    int slot = KeyCodec.slotOf(recordKey);
+    SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(number).build();
+    Locks added = new Locks(recordKey, lock, sinceMillis);
+    locks.put(recordKey, added);
+    (added.isIntentHeader() ? headersByAge : byAge).add(added);
+    lockedSlots.set(slot);
   }
 
   /** Orders keys as unsigned bytes. Most differ in their slot, which is cheaper to compare. */
@@ -224,10 +247,12 @@ public final class LockTable {
    */
   public @Nullable KeyLock findLock(int slot, ByteString key) {
     if (!lockedSlots.get(slot)) {
-      return null;
+      return flushes.findLock(key);
     }
     List<KeyLock> held = keys.get(key);
-    return held == null ? intents.findLock(slot, key) : held.getFirst();
+    KeyLock own = held == null ? intents.findLock(slot, key) : held.getFirst();
+    // A flush cannot commit while the key has a lock of its own.
+    return own != null ? own : flushes.findLock(key);
   }
 
   public boolean hasOrdinaryLock(ByteString key) {
@@ -268,7 +293,7 @@ public final class LockTable {
   }
 
   public int lockedKeys() {
-    return lockedKeys + intents.count();
+    return lockedKeys + intents.count() + flushes.lockCount();
   }
 
   /** Returns the number of keys locked by ordinary transactions. */

@@ -12,6 +12,7 @@ import dev.flotilla.kv.state.StateDigest;
  * <pre>
  * key                                            value (first byte: format version 2)
  * slot(2) 0x00                                   slot record     slotRev
+ * slot(2) 0x01                                   tombstone       databases { revision }* cursor…
  * slot(2) 0x10 clientHigh(8) clientLow(8)        session         lastActive indexedAt floor count
  *                                                                { seqDelta  length  response }*
  * slot(2) 0x20 key                               data            revision createRevision changes expiresAt value…
@@ -23,12 +24,13 @@ import dev.flotilla.kv.state.StateDigest;
  *                                                                then a lock record with one entry and an empty key
  * slot(2) 0x32 attempt                           intent header   number createdAt start leaseUntil writtenAt
  *                                                                databases outcome(1) intents cursor…
+ * slot(2) 0x33 attempt                           flush lock      number preparedAt databases
  * slot(2) 0x40 attempt                           decision        decidedAt { slot number }*
  * slot(2) 0x41                                   fence           ballot restoreRevision
  * slot(2) 0x50 partsId number(8)                 part            content…
  * slot(2) 0x51 partsId                           garbage         dueAt nextPart(8)
  * 0xFFFA  escaped key 0x00 0x00 attempt          pending key     empty
- * 0xFFFB  key of locks, a header or a decision   txn index       empty
+ * 0xFFFB  key of a lock, decision or tombstone   txn index       empty
  * 0xFFFC  key of a record                        deferred expiry millis(8)
  * 0xFFFD  key                                    ordered index   empty
  * 0xFFFF  0x00, the header's extension           key counters    (version 1) expired length cursor
@@ -92,7 +94,7 @@ import dev.flotilla.kv.state.StateDigest;
  * <p><b>Feature levels.</b> A record is written only once the cluster-wide feature level allows it.
  * Locks, decisions, fences, collections, parts and garbage records require level 5, and quotas
  * level 6. Level 7 adds all quota flags but the first, intents and their headers, quota scans, the
- * usage under 0x10 and 0x11, and due keys.
+ * usage under 0x10 and 0x11, and due keys. Level 8 adds flush locks and tombstones.
  *
  * <p><b>A slot is a range.</b> All records of a slot are in {@code [slot, slot + 1)}, so that a
  * slot can be migrated or dropped as one range. The slot table is not part of a slot. The expiry

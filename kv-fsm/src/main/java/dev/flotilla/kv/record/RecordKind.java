@@ -25,6 +25,30 @@ public enum RecordKind {
     }
   },
 
+  /** The flushes whose keys are still stored. */
+  TOMBSTONE(0x01) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return Tombstone.parse(bytes);
+    }
+
+    @Override
+    public boolean hidesKeys() {
+      return true;
+    }
+
+    @Override
+    byte[] indexKey(byte[] key, RecordValue value) {
+      return KeyCodec.txnIndex(key);
+    }
+
+    @Override
+    void updateLockTable(
+        byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
+      table.flushes().replaceTombstone(KeyCodec.slotOf(key), (Tombstone) after);
+    }
+  },
+
   /** A client's recent responses, which deduplicate retries. */
   SESSION(0x10) {
     @Override
@@ -86,6 +110,9 @@ public enum RecordKind {
      */
     @Override
     void expire(ExpiryIndex.DueEntry due, RecordStore store) {
+      if (store.removeIfFlushed(due.recordKey())) {
+        return;
+      }
       if (store.locks().suspendsExpiry(due.recordKey())) {
         // A key does not expire while a transaction has locked it. Releasing the lock puts the key
         // back into the expiry index.
@@ -194,6 +221,25 @@ public enum RecordKind {
     }
   },
 
+  /** The lock of a prepared flush. */
+  FLUSH_LOCK(0x33) {
+    @Override
+    public RecordValue parse(byte[] bytes) {
+      return FlushLock.parse(bytes);
+    }
+
+    @Override
+    byte[] indexKey(byte[] key, RecordValue value) {
+      return KeyCodec.txnIndex(key);
+    }
+
+    @Override
+    void updateLockTable(
+        byte[] key, @Nullable RecordValue before, @Nullable RecordValue after, LockTable table) {
+      table.replaceFlushLock(key, (FlushLock) after);
+    }
+  },
+
   /** The commit record of a two-phase commit. */
   DECISION(0x40) {
     @Override
@@ -277,6 +323,11 @@ public enum RecordKind {
   }
 
   public abstract RecordValue parse(byte[] bytes);
+
+  /** Returns whether such a record makes stored keys count as deleted. */
+  public boolean hidesKeys() {
+    return false;
+  }
 
   /** Returns how much one record adds to the group's key count. */
   public int countedKeys() {

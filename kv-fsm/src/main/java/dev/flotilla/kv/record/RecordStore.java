@@ -38,6 +38,7 @@ public final class RecordStore {
   private final RecordSummaries summaries;
   private final KeyListener keyListener;
   private final BiConsumer<byte[], DataRecord> onExpired;
+  private final BiConsumer<byte[], DataRecord> onFlushed;
   private final KeyChanges changes;
 
   /**
@@ -46,6 +47,7 @@ public final class RecordStore {
    * @param summaries the index that holds the metadata of large records
    * @param keyListener receives the old and new record before a user key is replaced
    * @param onExpired receives the record of each user key that expires
+   * @param onFlushed receives the record of each flushed key when it is removed
    * @param changes receives the names of changed keys, and also of keys that are only locked for a
    *     write
    */
@@ -57,6 +59,7 @@ public final class RecordStore {
       RecordSummaries summaries,
       KeyListener keyListener,
       BiConsumer<byte[], DataRecord> onExpired,
+      BiConsumer<byte[], DataRecord> onFlushed,
       KeyChanges changes) {
     this.changes = changes;
     this.state = state;
@@ -66,14 +69,21 @@ public final class RecordStore {
     this.summaries = summaries;
     this.keyListener = keyListener;
     this.onExpired = onExpired;
+    this.onFlushed = onFlushed;
     parts = new PartStore(state, this);
   }
 
   /**
-   * Returns a user key's record, even if it has expired, or null if there is none. A large value is
-   * loaded lazily.
+   * Returns a user key's record, even if it has expired, or null if there is none or a flush has
+   * deleted it. A large value is loaded lazily.
    */
   public @Nullable DataRecord data(byte[] key) {
+    DataRecord record = stored(key);
+    return record == null || flushes().isFlushed(key, record) ? null : record;
+  }
+
+  /** Like {@link #data}, but also returns a flushed record, which no client may see. */
+  public @Nullable DataRecord stored(byte[] key) {
     DataRecord summary = summaries.find(key);
     if (summary != null) {
       return summary;
@@ -106,8 +116,31 @@ public final class RecordStore {
     replace(key, before == null ? null : FenceRecord.parse(before), fence);
   }
 
-  /** Replaces the record of a user's key, and drops the parts that it no longer has. */
+  /** Removes the key's record if a flush has deleted it, and returns whether it did. */
+  boolean removeIfFlushed(byte[] key) {
+    DataRecord record = flushes().mayBeFlushed(key) ? stored(key) : null;
+    if (record == null || !flushes().isFlushed(key, record)) {
+      return false;
+    }
+    removeFlushed(key, record);
+    return true;
+  }
+
+  /** Removes a record that a flush has deleted, and reports the deletion to watches. */
+  public void removeFlushed(byte[] key, DataRecord record) {
+    replaceKey(key, record, null);
+    onFlushed.accept(key, record);
+  }
+
+  /**
+   * Replaces the record of a user's key, and drops the parts that it no longer has.
+   *
+   * @param before the result of {@link #data}
+   */
   public void replaceKey(byte[] key, @Nullable DataRecord before, @Nullable DataRecord after) {
+    if (before == null) {
+      var _ = removeIfFlushed(key);
+    }
     replace(key, before, after);
     DataRecord.PartsId old = before == null ? null : before.parts();
     if (old != null && (after == null || !old.equals(after.parts()))) {
@@ -191,6 +224,10 @@ public final class RecordStore {
 
   public LockTable locks() {
     return locks;
+  }
+
+  public FlushTable flushes() {
+    return locks.flushes();
   }
 
   public IntentTable intents() {

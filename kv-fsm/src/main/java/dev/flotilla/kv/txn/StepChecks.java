@@ -151,7 +151,7 @@ public final class StepChecks {
     return validate(attempt);
   }
 
-  static @Nullable String validate(Attempt attempt) {
+  public static @Nullable String validate(Attempt attempt) {
     return attempt.getBallot() > 0
             && attempt.getBallot() <= TxnLimits.MAX_BALLOT
             && isSlot(attempt.getAnchorSlot())

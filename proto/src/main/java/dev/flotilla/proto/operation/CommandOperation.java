@@ -238,6 +238,9 @@ public enum CommandOperation implements Operation<Command> {
     }
   },
 
+  /** Locks whole Redis databases for a flush. */
+  PREPARE_FLUSH("prepare_flush", Levels.V0_7, /* singleKey= */ false),
+
   /** Releases a transaction's locks, and applies or discards its writes. */
   RESOLVE("resolve", Levels.V0_4, /* singleKey= */ false),
 
@@ -253,7 +256,9 @@ public enum CommandOperation implements Operation<Command> {
   TICK("probe", Levels.V0_1, /* singleKey= */ false) {
     @Override
     public int level(Command command) {
-      return command.getTick().getPacedSweep() ? Levels.V0_7 : super.level(command);
+      return command.getTick().getPacedSweep() || command.getTick().getSweepFlushed()
+          ? Levels.V0_7
+          : super.level(command);
     }
   },
 
@@ -290,6 +295,7 @@ public enum CommandOperation implements Operation<Command> {
       case PREPARE -> PREPARE;
       case COMMIT -> COMMIT;
       case LARGE_STEP -> LARGE_STEP;
+      case PREPARE_FLUSH -> PREPARE_FLUSH;
       case RESOLVE -> RESOLVE;
       case FORGET -> FORGET;
       case ABORT -> ABORT;

@@ -150,7 +150,7 @@ public final class ListingCommands {
 
   /**
    * Implements FLUSHDB and FLUSHALL inside a MULTI or a script. Elsewhere the connection's handler
-   * runs the registered {@code SessionAction} instead, which deletes any number of keys in batches.
+   * runs the registered {@code SessionAction} instead, which deletes any number of keys.
    */
   private static Reply flush(boolean all, CommandContext context, List<ByteString> arguments) {
     context.checkMassDeletionAllowed(all ? "flushall" : "flushdb");

@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.scan.RangeDelete;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
+import dev.flotilla.proto.operation.CommandOperation;
 import dev.flotilla.range.KeyInterval;
 import dev.flotilla.redis.command.Arguments;
 import dev.flotilla.redis.resp.Reply;
@@ -36,7 +37,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Lists, counts and deletes the keys of a Redis database across all Raft groups, for commands such
- * as SCAN, KEYS, DBSIZE and FLUSHDB. These operations proceed page by page, and are not atomic.
+ * as SCAN, KEYS, DBSIZE and FLUSHDB. Listings proceed page by page, and are not atomic.
  */
 public final class DatabaseListing {
   private static final int KEYS_PER_PAGE = 1000;
@@ -395,10 +396,17 @@ public final class DatabaseListing {
   }
 
   /**
-   * Deletes all keys in the ranges that exist for the whole duration of the call, and completes
-   * with the reply for the client.
+   * Empties whole databases, and completes with the reply for the client. Below feature level 8 it
+   * deletes their keys page by page, so a key that is written meanwhile may stay.
+   *
+   * @param ranges the keys of each database
    */
   public CompletableFuture<Reply> delete(List<KeyInterval> ranges) {
+    if (router.layout().level() >= CommandOperation.PREPARE_FLUSH.level()) {
+      int databases =
+          ranges.stream().mapToInt(keys -> 1 << RedisKeys.databaseOf(keys.start())).sum();
+      return new AtomicFlush(router, environment, loop, databases).start();
+    }
     Flush flush = new Flush(ranges.iterator());
     flush.continueAfter(new RangeDelete.Progress(0, null));
     return flush.done;

@@ -13,7 +13,7 @@ import java.util.concurrent.TimeUnit;
  */
 final class LockWaitPolicy implements RetryPolicy {
   /** The maximum time that a command may be blocked without any progress. */
-  private static final long MAX_BLOCKED_NANOS = TimeUnit.SECONDS.toNanos(45);
+  static final long MAX_BLOCKED_NANOS = TimeUnit.SECONDS.toNanos(45);
 
   /**
    * The lock wait after which a request is ended between two attempts, well before its timeout. At

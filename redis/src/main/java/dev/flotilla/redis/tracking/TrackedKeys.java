@@ -314,6 +314,11 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
     List<Map.Entry<ByteString, Long>> origins = new ArrayList<>();
     for (Event event : events) {
       ByteString key = event.getKv().getKey();
+      if (event.getFlushed()) {
+        lastGapClock = clock.incrementAndGet(); // outdates the reads in flight
+        invalidateAllClients();
+        continue;
+      }
       if (event.getNoted() || RedisKeys.databaseOf(key) < 0) {
         continue;
       }

@@ -210,7 +210,7 @@ class FailingGroupsTest {
   @Test
   void aFlushThatStopsHalfwayDoesNotClaimToHaveHadNoEffect() {
     redis.run("SET " + a + " 1");
-    Client client = redis.connect();
+    Client client = redis.addBalancerAtLevel(Levels.V0_6).connect();
     groups.recording = true;
     client.send("FLUSHALL");
     redis.loop.runUntil(() -> !groups.commands.isEmpty());

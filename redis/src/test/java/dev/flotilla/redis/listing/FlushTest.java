@@ -3,6 +3,7 @@ package dev.flotilla.redis.listing;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.scan.RangeDelete;
+import dev.flotilla.proto.level.Levels;
 import dev.flotilla.redis.engine.MemoryGroups;
 import dev.flotilla.redis.engine.RedisFixture;
 import dev.flotilla.redis.pubsub.EventFlags;
@@ -14,11 +15,16 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** All times are simulated, and requests take none, so only throttling delays a flush. */
+/**
+ * The flush below feature level 8, and the pace of every flush. All times are simulated, and
+ * requests take none, so only throttling delays a flush.
+ */
 class FlushTest {
   private static final int KEYS = 6_000;
 
   private final RedisFixture redis = new RedisFixture();
+
+  private final RedisFixture.Balancer old = redis.addBalancerAtLevel(Levels.V0_6);
 
   @BeforeEach
   void fill() {
@@ -27,7 +33,7 @@ class FlushTest {
   }
 
   private void flush() {
-    assertThat(redis.run("FLUSHDB")).isEqualTo(Reply.OK);
+    assertThat(old.connect().run("FLUSHDB")).isEqualTo(Reply.OK);
     assertThat(redis.groups.storedKeys("redis/0/")).isZero();
   }
 
@@ -51,20 +57,21 @@ class FlushTest {
   void lostAnswersOfOneGroupMakeTheOutcomeUnknown() {
     redis.groups.set(2, MemoryGroups.Trouble.ANSWERS_LOST);
 
-    assertThat(((Reply.Failure) redis.run("FLUSHDB")).text().toStringUtf8()).startsWith("TIMEOUT");
+    assertThat(((Reply.Failure) old.connect().run("FLUSHDB")).text().toStringUtf8())
+        .startsWith("TIMEOUT");
   }
 
   @ParameterizedTest
-  @CsvSource({"Ex, 1", "KEA, 2"})
+  @CsvSource({"Ex, 1, 7", "KEA, 2, 7", "KEA, 2, 8"})
   void aSubscriberOfAnotherBalancerKeepsUpAtTenThousandMessagesPerSecond(
-      String flags, int messagesPerKey) {
+      String flags, int messagesPerKey, int level) {
     RedisFixture.Balancer other = redis.addBalancer();
     var changed =
         other.engine.notifications().change(Objects.requireNonNull(EventFlags.parse(flags)));
     redis.loop.runUntil(changed::isDone);
     RedisFixture.Client subscriber = other.connect();
     subscriber.run("PSUBSCRIBE __key*");
-    redis.connect().send("FLUSHDB");
+    redis.addBalancerAtLevel(level).connect().send("FLUSHDB");
 
     int received = 0;
     int unread = 0;
@@ -82,7 +89,7 @@ class FlushTest {
   void blockedClientsAndSubscribersOfOrdinaryChannelsDoNotThrottleAFlush() {
     redis.connect().send("BLPOP queue 0");
     redis.connect().run("SUBSCRIBE news");
-    redis.connect().send("FLUSHDB");
+    old.connect().send("FLUSHDB");
     redis.advance(Duration.ofMillis(50));
 
     assertThat(redis.groups.storedKeys("redis/0/")).isZero();

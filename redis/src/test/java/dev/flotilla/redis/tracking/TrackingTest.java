@@ -76,6 +76,18 @@ class TrackingTest {
   }
 
   @Test
+  void aFlushOfManyKeysInvalidatesEverythingBeforeTheyAreSwept() {
+    redis.call("EVAL", "for i = 1, 600 do redis.call('SET', i, 1) end", "0");
+    RedisFixture.Client client = tracker();
+    client.run("GET 1");
+
+    redis.run("FLUSHDB");
+
+    assertThat(ReplyText.of(client.take())).contains(FORGET_ALL);
+    assertThat(redis.groups.storedKeys("redis/0/")).isPositive();
+  }
+
+  @Test
   void theReadsOfAMultiAndOfAScriptCount() {
     RedisFixture.Client client = tracker();
     client.pipeline(

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.check;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Unfinished;
 import dev.flotilla.proto.task.BackgroundKind;
 import dev.flotilla.raft.fsm.AppliedPosition;
@@ -10,6 +11,7 @@ import dev.flotilla.raft.fsm.NoSpaceException;
 import dev.flotilla.raft.fsm.StateMachine;
 import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.simulation.world.CoverageMark;
+import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.List;
@@ -272,7 +274,18 @@ record CheckedStateMachine(
   /** Returns the next command that the state machine has scheduled for the leader to propose. */
   @Override
   public Optional<Wake> wake() {
-    return machine.wake();
+    return machine.wake().map(wake -> isFlushSweep(wake) ? postpone(wake) : wake);
+  }
+
+  private boolean isFlushSweep(Wake wake) {
+    return machine instanceof KvStateMachine
+        && Protobufs.parse(Command.parser(), wake.command()).getTick().getSweepFlushed();
+  }
+
+  /** Pauses for most of each second, because so few flushed keys would be gone before any fault. */
+  private Wake postpone(Wake sweep) {
+    long resumeMillis = machine.clockMillis() / 1_000 * 1_000 + 900;
+    return new Wake(Math.max(sweep.atMillis(), resumeMillis), sweep.command());
   }
 
   @Override

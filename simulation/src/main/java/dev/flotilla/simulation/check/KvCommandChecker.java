@@ -126,7 +126,7 @@ public final class KvCommandChecker implements CommandChecker {
       }
       case BATCH -> checkBatch(index, command, result);
       // The steps of two-phase commit, and of large transactions (which use two-phase locking).
-      case PREPARE, COMMIT, RESOLVE, FORGET, ABORT, LARGE_STEP ->
+      case PREPARE, COMMIT, RESOLVE, FORGET, ABORT, LARGE_STEP, PREPARE_FLUSH ->
           transactions.checkStep(new AppliedStep(group, index, clockMillis, command, result));
       // A tick advances the group's clock, so that keys expire.
       case TICK -> marks.hit(CoverageMark.KEY_EXPIRED);

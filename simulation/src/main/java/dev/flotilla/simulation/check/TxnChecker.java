@@ -3,6 +3,8 @@ package dev.flotilla.simulation.check;
 import static dev.flotilla.simulation.world.Protobufs.oneLine;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.Databases;
+import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -10,6 +12,7 @@ import dev.flotilla.proto.kv.v1.Commit;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Part;
 import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.PrepareFlush;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Resolve;
@@ -22,7 +25,9 @@ import dev.flotilla.simulation.world.CoverageMark;
 import dev.flotilla.simulation.world.CoverageMarks;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
+import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -59,6 +64,7 @@ public final class TxnChecker {
   private static final String UNCHANGED_RULE = "nothing else changes a locked key";
   private static final String ONE_RESPONSE_RULE =
       "a number has one answer and at most one decision";
+  private static final String FLUSH_RULE = "a flush locks all slots, and none of them moves";
   private static final String FENCE_RULE = "fences never fall";
 
   /** A Commit that has stored a decision. */
@@ -85,6 +91,9 @@ public final class TxnChecker {
    */
   private record Lock(int group, LockId lockId, long number, List<KeyEffect> keys) {}
 
+  /** What a flush has locked in one group: a mask of databases, in the slots that it served. */
+  private record FlushScope(int databases, BitSet slots) {}
+
   private record Decision(int group, Attempt attempt, List<SlotLock> locks) {}
 
   private record Fence(int group, long ballot) {}
@@ -105,6 +114,10 @@ public final class TxnChecker {
   private final KeyHistory history;
   private final IntentChecker intents;
   private final Map<LockId, Lock> locks = new HashMap<>();
+
+  /** The scope of each lock in {@link #locks} that belongs to a flush. */
+  private final Map<LockId, FlushScope> flushLocks = new LinkedHashMap<>();
+
   private final Set<LockId> released = new HashSet<>();
   private final SortedMap<ByteString, Lock> lockedKeys = new TreeMap<>(RangeOrder.BYTES);
   private final Map<AttemptId, Decision> decisions = new LinkedHashMap<>();
@@ -125,11 +138,15 @@ public final class TxnChecker {
    * header is the record that groups a large transaction's intents in one slot.
    */
   public List<String> unfinished() {
-    return lockedKeys.isEmpty() && decisions.isEmpty() && intents.headerCount() == 0
+    return lockedKeys.isEmpty()
+            && flushLocks.isEmpty()
+            && decisions.isEmpty()
+            && intents.headerCount() == 0
         ? List.of()
         : List.of(
-            "%d decisions and %d headers are left, and locks on %s"
+            "%d flush locks, %d decisions and %d headers are left, and locks on %s"
                 .formatted(
+                    flushLocks.size(),
                     decisions.size(),
                     intents.headerCount(),
                     lockedKeys.keySet().stream().map(ByteString::toStringUtf8).toList()));
@@ -160,6 +177,7 @@ public final class TxnChecker {
       default -> {
         switch (command.getOpCase()) {
           case PREPARE -> checkPrepare(step, command.getPrepare());
+          case PREPARE_FLUSH -> checkFlushLock(step, command.getPrepareFlush());
           case LARGE_STEP -> intents.checkStep(step, command.getLargeStep());
           case COMMIT -> checkCommit(step, command.getCommit());
           case RESOLVE -> checkResolve(step, command.getResolve());
@@ -190,7 +208,7 @@ public final class TxnChecker {
   void checkLockConflict(ByteString key, CoverageMark mark) {
     marks.hit(mark);
     marks.hitIf(intents.mayBeLocked(key), CoverageMark.WRITE_MET_INTENT);
-    if (!lockedKeys.containsKey(key) && !intents.mayBeLocked(key)) {
+    if (!lockedKeys.containsKey(key) && !intents.mayBeLocked(key) && !isLockedByFlush(key)) {
       throw new Violation(APPLIED_RULE, key.toStringUtf8() + " is still locked after its Resolve");
     }
   }
@@ -198,7 +216,7 @@ public final class TxnChecker {
   /** Checks that a non-transactional write did not execute on a locked key. */
   void checkWrite(int group, long index, ByteString key) {
     intents.requireUnlocked(key);
-    if (lockedKeys.containsKey(key)) {
+    if (lockedKeys.containsKey(key) || isLockedByFlush(key)) {
       throw new Violation(
           UNCHANGED_RULE, "g%d at %d writes %s".formatted(group, index, key.toStringUtf8()));
     }
@@ -243,7 +261,7 @@ public final class TxnChecker {
     for (KeyEffect key : keys) {
       requireServed(step, key.slot());
       intents.requireUnlocked(key.key());
-      if (lockedKeys.containsKey(key.key())) {
+      if (lockedKeys.containsKey(key.key()) || isLockedByFlush(key.key())) {
         throw step.violation(UNCHANGED_RULE, key.key().toStringUtf8() + " is locked");
       }
     }
@@ -263,6 +281,29 @@ public final class TxnChecker {
       inSlot.forEach(key -> lockedKeys.put(key.key(), lock));
       slotOwnership.recordRevision(step.group(), lockId.slot, lock.number);
       marks.hitIf(released.contains(lockId), CoverageMark.LATE_PREPARE_LOCKED_AGAIN);
+    }
+  }
+
+  private BitSet servedSlots(AppliedStep step) {
+    return (BitSet) slotOwnership.servedAt(step.group(), step.index()).slots().clone();
+  }
+
+  private boolean isLockedByFlush(ByteString key) {
+    int database = Databases.bit(Databases.of(KeyCodec.dataKey(key)));
+    return flushLocks.values().stream()
+        .anyMatch(scope -> (scope.databases & database) != 0 && scope.slots.get(Slots.of(key)));
+  }
+
+  private void checkFlushLock(AppliedStep step, PrepareFlush prepare) {
+    for (SlotLock acquired : step.result().getLocksList()) {
+      requireServed(step, acquired.getSlot());
+      LockId lockId = new LockId(new AttemptId(prepare.getAttempt()), acquired.getSlot());
+      locks.put(lockId, new Lock(step.group(), lockId, acquired.getNumber(), List.of()));
+      BitSet served = servedSlots(step);
+      if (!served.equals(BitSet.valueOf(step.result().getValue().toByteArray()))) {
+        throw step.violation(FLUSH_RULE, "it reports slots that it does not serve");
+      }
+      flushLocks.putIfAbsent(lockId, new FlushScope(prepare.getDatabases(), served));
     }
   }
 
@@ -405,6 +446,10 @@ public final class TxnChecker {
         throw step.violation(APPLIED_RULE, applies ? "none lists it" : "a listed one is dropped");
       }
       released.add(lock.lockId);
+      FlushScope scope = flushLocks.remove(lock.lockId);
+      if (scope != null && !scope.slots.equals(servedSlots(step))) {
+        throw step.violation(FLUSH_RULE, "the group's slots have changed");
+      }
       for (KeyEffect key : lock.keys) {
         lockedKeys.remove(key.key());
         if (applies) {

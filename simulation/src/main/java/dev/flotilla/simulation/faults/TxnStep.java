@@ -93,7 +93,7 @@ public enum TxnStep {
             case KIND_PREPARE -> LARGE_PREPARE;
             default -> LEASE;
           };
-      case PREPARE -> PREPARE;
+      case PREPARE, PREPARE_FLUSH -> PREPARE;
       case COMMIT -> command.getCommit().getLarge() ? LARGE_COMMIT : COMMIT;
       case RESOLVE -> command.getResolve().getMaxRecords() > 0 ? LARGE_RESOLVE : RESOLVE;
       case FORGET -> FORGET;

@@ -58,6 +58,7 @@ public final class RedisWorkload {
   private final StalledPipelines stalledPipelines;
 
   private final DatabaseSizeClient databaseSizeClient;
+  private final FlushClients flushClients;
   private final LargeJobClients largeJobs;
   private final HotKeyClients hotKeys;
   private final FieldExpiryClients fieldExpiryClients;
@@ -86,6 +87,8 @@ public final class RedisWorkload {
         new StalledPipelines(world, world.randomStream(26_103, /* sequence= */ 0));
     this.databaseSizeClient =
         new DatabaseSizeClient(world, world.randomStream(26_104, /* sequence= */ 0), ports);
+    this.flushClients =
+        new FlushClients(world, world.randomStream(26_187, /* sequence= */ 0), ports);
     this.largeJobs =
         new LargeJobClients(
             world,
@@ -168,6 +171,12 @@ public final class RedisWorkload {
   public void countKeys() {
     refreshPorts();
     databaseSizeClient.begin();
+  }
+
+  /** Makes one of the {@link FlushClients} send a command. */
+  public void runFlushOperation() {
+    refreshPorts();
+    flushClients.begin();
   }
 
   /** Makes one of the {@link FieldExpiryClients} send a command. */
@@ -372,6 +381,7 @@ public final class RedisWorkload {
         && listeners.isIdle()
         && stalledPipelines.isIdle()
         && databaseSizeClient.isIdle()
+        && flushClients.isIdle()
         && largeJobs.isIdle()
         && hotKeys.isIdle()
         && fieldExpiryClients.isIdle()
@@ -412,6 +422,7 @@ public final class RedisWorkload {
     List<String> withParts =
         check(groups, "restored from the cut that began at " + beganNanos, beganNanos, endedNanos);
     world.coverage().hitIf(!withParts.isEmpty(), CoverageMark.PARTS_RESTORED);
+    flushClients.checkRestored(groups, beganNanos, endedNanos);
   }
 
   /**

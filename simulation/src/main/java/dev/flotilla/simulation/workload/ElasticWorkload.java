@@ -169,6 +169,14 @@ public final class ElasticWorkload extends Workload {
         world.randomStream(25_002, /* sequence= */ 0));
   }
 
+  /** Adds clients that test FLUSHDB. Must be called after {@link #addRedis}. */
+  public void addFlushes() {
+    addRepeatingClient(
+        Objects.requireNonNull(redis)::runFlushOperation,
+        KvWorkload.FAST_CLIENT_PLAN,
+        world.randomStream(25_087, /* sequence= */ 0));
+  }
+
   /** Adds clients that test the expiry of hash fields. Must be called after {@link #addRedis}. */
   public void addFieldExpiry() {
     addRepeatingClient(

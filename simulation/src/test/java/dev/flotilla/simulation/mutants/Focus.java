@@ -324,6 +324,21 @@ enum Focus {
           ContendedRuns.ofRedis(ContendedRuns.movesOfLocks(seed))
               .with(Scenario.Feature.REDIS_KEY_COUNTS))),
 
+  /** A database is flushed while its keys are written and read. */
+  BUSY_FLUSHES(new Script(seed -> ContendedRuns.ofFlushes(ContendedRuns.busy(seed)))),
+
+  /** The steps of flushes come late and twice. */
+  LATE_FLUSHES(new Script(seed -> ContendedRuns.ofFlushes(ContendedRuns.lateSteps(seed)))),
+
+  /** Slots move during flushes, and with their tombstones. */
+  MOVING_FLUSHES(new Script(seed -> ContendedRuns.ofFlushes(ContendedRuns.movesOfLocks(seed)))),
+
+  /** Flushes meet handovers that take long. */
+  FLUSHES_IN_HANDOVERS(new Script(seed -> ContendedRuns.ofFlushes(MoveScenarios.lateSteps(seed)))),
+
+  /** Cuts are taken during flushes. */
+  CUT_FLUSHES(new Script(ContendedRuns::cutsOfFlushes)),
+
   /** Quotas under all faults, in a cluster whose slots move. */
   QUOTAS(new Script(seed -> Scenarios.generate(seed, Scenarios.Profile.QUOTAS))),
 

@@ -27,6 +27,7 @@ final class Mutants {
             FieldExpiryMutants.all(),
             QuotaMutants.all(),
             KeyCountMutants.all(),
+            FlushMutants.all(),
             CacheMutants.all(),
             SiteMutants.all(),
             IntentMutants.all(),

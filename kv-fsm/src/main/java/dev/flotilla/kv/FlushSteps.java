@@ -1,0 +1,311 @@
+package dev.flotilla.kv;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.Databases;
+import dev.flotilla.kv.record.FlushLock;
+import dev.flotilla.kv.record.FlushTable;
+import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.LockTable;
+import dev.flotilla.kv.record.RecordStore;
+import dev.flotilla.kv.record.Tombstone;
+import dev.flotilla.kv.txn.StepChecks;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.PrepareFlush;
+import dev.flotilla.proto.kv.v1.Resolve;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.Tick;
+import dev.flotilla.raft.fsm.Wake;
+import dev.flotilla.range.KeyInterval;
+import dev.flotilla.slot.Slots;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A group's side of FLUSHDB and FLUSHALL. A flush is a {@linkplain dev.flotilla.kv.txn two-phase
+ * commit} over all groups, whose write is a range tombstone. Commit, Abort and Forget are those of
+ * any transaction.
+ *
+ * <ol>
+ *   <li><b>Prepare</b> stores a {@link FlushLock}, which acts like a pending write on every key of
+ *       the databases. It succeeds once the older key locks are gone, and returns the group's
+ *       slots. The coordinator commits only if all slots are covered.
+ *   <li><b>Resolve</b> stores a {@link Tombstone} with a new revision in each slot, and drops the
+ *       lock. {@link RecordStore#data} hides the records up to that revision, and later writes get
+ *       higher ones.
+ *   <li><b>The sweep</b> removes the hidden records in the background, and then the tombstone.
+ *       Watches get a key's deletion from the sweep, or just before the key is written again.
+ * </ol>
+ *
+ * <p>The flush is atomic because all groups hold the lock at the commit point, and no key changes
+ * between a group's Prepare and its Resolve. The group's slots do not change meanwhile either:
+ * Prepare is refused during a handover, and the lock holds off the next one. A tombstone is a
+ * record of its slot, so moves and restores carry it with the records that it hides. Flushes only
+ * delete, so several may hold locks on one database.
+ *
+ * <p>Whatever reads records without {@link RecordStore#data} must apply {@link
+ * FlushTable#isFlushed}: {@link SlotListing}, {@link KeySizes}, {@link KvCopy#scanKeys} and the key
+ * counters. The indexes and the quotas' counts include hidden records, so their readers check for
+ * tombstones too.
+ */
+final class FlushSteps {
+  private static final int MAX_LOCKS = 1_024;
+
+  /** A flush does not hold up a database for a key lock of this age, which may last much longer. */
+  private static final long OLD_LOCK_MILLIS = 1_000;
+
+  /** Up to this many keys of a database are listed, so that only their slots get a tombstone. */
+  private static final int MAX_LISTED_KEYS = 4_096;
+
+  // The limits of a step of the sweep, which takes about two milliseconds.
+  private static final int SWEEP_RECORDS = 256;
+  private static final int SWEEP_BYTES = 256 << 10;
+  private static final int RECORDS_PER_SEEK = 8;
+
+  /** The rate of watch messages that the sweeps of all groups share. */
+  private static final int MESSAGES_PER_SECOND = 10_000;
+
+  private static final long BURST_MILLIS = 200;
+  private static final long MAX_PAUSE_MILLIS = 5_000;
+
+  private final KvState state;
+  private final RecordStore records;
+  private final FlushTable table;
+
+  /** When watchers will have read the sweep's messages. No result depends on it. */
+  private long drainedAtMillis;
+
+  private int recordsLeft;
+  private long bytesLeft;
+
+  FlushSteps(KvState state, RecordStore records) {
+    this.state = state;
+    this.records = records;
+    this.table = records.flushes();
+  }
+
+  // ---- two-phase commit ----
+
+  CommandResult prepare(PrepareFlush prepare) {
+    int slot = prepare.getSlot();
+    int databases = prepare.getDatabases();
+    String problem = StepChecks.validate(prepare.getAttempt());
+    if (problem != null || databases <= 0 || databases > Databases.ALL) {
+      return StepChecks.invalid(problem != null ? problem : "there is no such database");
+    }
+    byte[] owned = state.ownedBitmap();
+    CommandResult.Builder result = CommandResult.newBuilder().setEpoch(state.slotTableEpoch());
+    if (slot < 0 || slot != BitSet.valueOf(owned).nextSetBit(0)) {
+      return result.setStatus(Status.STATUS_WRONG_SHARD).build();
+    }
+    if (state.slotMigrations().hasSlotsInHandover()) {
+      return result.setStatus(Status.STATUS_SLOT_MOVING).build();
+    }
+    byte[] key = KeyCodec.flushLock(slot, prepare.getAttempt());
+    FlushLock lock = table.lock(key);
+    KeyLock blocker = findKeyLock(lock == null ? databases : lock.databases());
+    if (lock == null) {
+      if (blocker != null && isOld(blocker)) {
+        return result.setStatus(Status.STATUS_SLOT_MOVING).setLocked(blocker.toProto()).build();
+      }
+      if (table.lockCount() >= MAX_LOCKS) {
+        return result.setStatus(Status.STATUS_TOO_MANY_LOCKS).build();
+      }
+      state.raiseRevision(slot, 0);
+      lock = new FlushLock(state.revision(slot), state.clockMillis(), databases);
+      records.replace(key, null, lock);
+      // The flush may be acknowledged before this group learns the decision.
+      state.invalidationLog().stop();
+    }
+    return result
+        .setStatus(blocker == null ? Status.STATUS_OK : Status.STATUS_IN_PROGRESS)
+        .addLocks(SlotLock.newBuilder().setSlot(slot).setNumber(lock.number()))
+        .setValue(ByteString.copyFrom(owned))
+        .build();
+  }
+
+  /** Returns a lock or an intent on a key of the databases, or null if there is none. */
+  private @Nullable KeyLock findKeyLock(int databases) {
+    KeyInterval range =
+        Integer.bitCount(databases) == 1
+            ? KeyInterval.ofPrefix(Databases.prefix(Integer.numberOfTrailingZeros(databases)))
+            : new KeyInterval(Databases.START, Databases.END);
+    for (KeyLock lock : state.locks().locksFrom(range.start())) {
+      if (!range.contains(lock.key())) {
+        break;
+      }
+      if (state.owns(lock.lock().getSlot())) {
+        return lock;
+      }
+    }
+    for (LockTable.Locks held : state.locks().locks().values()) {
+      int slot = held.lock().getSlot();
+      if (held.isIntentHeader()
+          && state.owns(slot)
+          && records.intents().findAnyLock(slot, range) instanceof KeyLock intent) {
+        return intent;
+      }
+    }
+    return null;
+  }
+
+  private boolean isOld(KeyLock lock) {
+    int slot = lock.lock().getSlot();
+    Map<byte[], LockTable.Locks> all = state.locks().locks();
+    LockTable.Locks held =
+        all.getOrDefault(
+            KeyCodec.locks(slot, lock.attempt()),
+            all.get(KeyCodec.intentHeader(slot, lock.attempt())));
+    return held != null && state.clockMillis() - held.preparedAtMillis() >= OLD_LOCK_MILLIS;
+  }
+
+  /** Ends the attempt's flush lock, if it has one in the slots, which the group must serve. */
+  void resolve(Resolve resolve) {
+    for (int i = 0; i < resolve.getLocksCount() && table.lockCount() > 0; i++) {
+      SlotLock listed = resolve.getLocks(i);
+      FlushLock lock = unlock(KeyCodec.flushLock(listed.getSlot(), resolve.getAttempt()));
+      if (lock != null && lock.number() == listed.getNumber()) {
+        flush(lock.databases());
+      }
+    }
+  }
+
+  /** Deletes the flush lock with this record key, and returns it, or null if there is none. */
+  @Nullable FlushLock unlock(byte[] key) {
+    FlushLock lock = table.lock(key);
+    if (lock != null) {
+      records.replace(key, lock, null);
+      state.raiseRevision(KeyCodec.slotOf(key), 0);
+    }
+    return lock;
+  }
+
+  private void flush(int databases) {
+    int[] bySlot = new int[Slots.COUNT];
+    int withKeys = 0;
+    for (int database : Databases.inMask(databases)) {
+      withKeys |= markSlots(database, bySlot) ? Databases.bit(database) : 0;
+    }
+    state.slotTable().forEachOwned(slot -> addTombstone(slot, bySlot[slot]));
+    state.databaseCounters().onFlushed(databases);
+    sweep();
+    if (table.hasTombstones()) {
+      // Clients that cache keys cannot wait for the sweep's events.
+      for (int database : Databases.inMask(withKeys)) {
+        state.watchHistory().recordFlush(Databases.prefix(database));
+      }
+    }
+  }
+
+  /** Adds the database to the mask of each slot that may have its keys. Returns whether any may. */
+  private boolean markSlots(int database, int[] bySlot) {
+    KeyInterval keys = KeyInterval.ofPrefix(Databases.prefix(database));
+    int[] listed = {0};
+    state.scanWithinPrefix(
+        KeyCodec.orderedIndexKey(keys.start()),
+        KeyCodec.orderedIndexKey(Objects.requireNonNull(keys.end())),
+        (key, _) -> {
+          bySlot[Slots.of(KeyCodec.userKeyOfIndexKey(key))] |= Databases.bit(database);
+          return ++listed[0] < MAX_LISTED_KEYS;
+        });
+    if (listed[0] == MAX_LISTED_KEYS) {
+      Arrays.setAll(bySlot, slot -> bySlot[slot] | Databases.bit(database));
+    }
+    return listed[0] > 0;
+  }
+
+  /** Hides the slot's keys in these databases. The caller must update the key counters. */
+  void addTombstone(int slot, int databases) {
+    if (databases != 0 && state.revision(slot) != 0) {
+      state.raiseRevision(slot, 0);
+      setTombstone(slot, table.tombstone(slot).withFlush(databases, state.revision(slot)));
+    }
+  }
+
+  private void setTombstone(int slot, Tombstone after) {
+    Tombstone before = table.tombstone(slot);
+    records.replace(
+        KeyCodec.tombstone(slot),
+        before.databases() == 0 ? null : before,
+        after.databases() == 0 ? null : after);
+  }
+
+  // ---- the sweep ----
+
+  /** Returns the next step of the sweep, or empty if there is nothing to remove. */
+  Optional<Wake> wake() {
+    if (nextSlot() < 0) {
+      return Optional.empty();
+    }
+    // The index marks the step as background work, and distinguishes it from the previous one.
+    Tick.Builder tick =
+        Tick.newBuilder()
+            .setAfterIndex(state.applied().index())
+            .setSweepFlushed(true)
+            .setPacedSweep(true);
+    return Optional.of(
+        new Wake(
+            drainedAtMillis <= state.clockMillis() ? 0 : drainedAtMillis,
+            Command.newBuilder().setTick(tick).build().toByteArray()));
+  }
+
+  /** Returns the slot to sweep, or -1. Nothing may change the records that a move controls. */
+  private int nextSlot() {
+    return table.hasTombstones()
+        ? table.firstTombstone(slot -> !state.slotMigrations().isMoving(slot))
+        : -1;
+  }
+
+  /** Removes a limited number of flushed records, and returns whether any may remain. */
+  boolean sweep() {
+    recordsLeft = SWEEP_RECORDS;
+    bytesLeft = SWEEP_BYTES;
+    long now = state.clockMillis();
+    long messages = 0;
+    for (int slot = nextSlot(); slot >= 0 && recordsLeft > 0 && bytesLeft > 0; slot = nextSlot()) {
+      KeyInterval keys = table.tombstone(slot).unswept();
+      messages += (long) sweep(slot, keys) * state.watches().watchMessagesPerDelete(keys, now);
+      recordsLeft -= RECORDS_PER_SEEK;
+    }
+    long share = (long) MESSAGES_PER_SECOND * Math.max(1, state.slotTable().ownedCount());
+    long millis = Math.ceilDiv(1_000 * messages * Slots.COUNT, share);
+    drainedAtMillis =
+        Math.max(drainedAtMillis, now - BURST_MILLIS) + Math.min(millis, MAX_PAUSE_MILLIS);
+    return nextSlot() >= 0;
+  }
+
+  /** Sweeps the range in one slot until the step's limits, and returns the keys removed. */
+  private int sweep(int slot, KeyInterval keys) {
+    Tombstone tombstone = table.tombstone(slot);
+    List<Map.Entry<byte[], DataRecord>> flushed = new ArrayList<>();
+    @Nullable ByteString[] next = {null};
+    state.scanWithinPrefix(
+        KeyCodec.dataKey(slot, keys.start()),
+        KeyCodec.dataKey(slot, Objects.requireNonNull(keys.end())),
+        (key, value) -> {
+          if (recordsLeft <= 0 || bytesLeft <= 0) {
+            next[0] = KeyCodec.userKey(key);
+            return false;
+          }
+          recordsLeft--;
+          bytesLeft -= key.length + value.length;
+          DataRecord record = DataRecord.parse(value);
+          if (tombstone.covers(key, record)) {
+            flushed.add(Map.entry(key, record));
+          }
+          return true;
+        });
+    flushed.forEach(found -> records.removeFlushed(found.getKey(), found.getValue()));
+    setTombstone(slot, tombstone.sweptUntil(next[0]));
+    return flushed.size();
+  }
+}

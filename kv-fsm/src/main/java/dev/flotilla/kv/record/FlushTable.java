@@ -1,0 +1,116 @@
+package dev.flotilla.kv.record;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.range.KeyInterval;
+import java.util.Arrays;
+import java.util.Comparator;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.TreeMap;
+import java.util.function.IntPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The in-memory copy of a group's flush locks and tombstones. It mirrors the stored records, so it
+ * includes slots that are migrating in or out.
+ */
+public final class FlushTable {
+  private final IntPredicate owned;
+  private final NavigableMap<byte[], FlushLock> locks = new TreeMap<>(Arrays::compareUnsigned);
+  private final NavigableMap<Integer, Tombstone> tombstones = new TreeMap<>();
+
+  FlushTable(IntPredicate owned) {
+    this.owned = owned;
+  }
+
+  void clear() {
+    locks.clear();
+    tombstones.clear();
+  }
+
+  void replaceLock(byte[] recordKey, @Nullable FlushLock after) {
+    locks.compute(recordKey, (_, _) -> after);
+  }
+
+  void replaceTombstone(int slot, @Nullable Tombstone after) {
+    tombstones.compute(slot, (_, _) -> after);
+  }
+
+  public @Nullable FlushLock lock(byte[] recordKey) {
+    return locks.get(recordKey);
+  }
+
+  public int lockCount() {
+    return locks.size();
+  }
+
+  /**
+   * Returns the oldest lock on any of the databases, or null. A lock that a move has copied here
+   * with its slot belongs to the source group, and does not count.
+   */
+  public Map.@Nullable Entry<byte[], FlushLock> oldestLock(int databases) {
+    return locks.entrySet().stream()
+        .filter(lock -> (lock.getValue().databases() & databases) != 0)
+        .filter(lock -> owned.test(KeyCodec.slotOf(lock.getKey())))
+        .min(Comparator.comparingLong(lock -> lock.getValue().number()))
+        .orElse(null);
+  }
+
+  public boolean isLocked() {
+    return oldestLock(Databases.ALL) != null;
+  }
+
+  /** Returns the oldest lock on the key's database, as a lock with a pending write, or null. */
+  public @Nullable KeyLock findLock(ByteString key) {
+    return locks.isEmpty()
+        ? null
+        : findLock(key, Databases.bit(Databases.of(KeyCodec.dataKey(key))));
+  }
+
+  /** Returns the oldest lock on any key of the range, as a lock on its start, or null. */
+  public @Nullable KeyLock findLock(KeyInterval range) {
+    return locks.isEmpty() ? null : findLock(range.start(), Databases.overlapping(range));
+  }
+
+  private @Nullable KeyLock findLock(ByteString key, int databases) {
+    Map.Entry<byte[], FlushLock> held = oldestLock(databases);
+    if (held == null) {
+      return null;
+    }
+    SlotLock lock =
+        SlotLock.newBuilder()
+            .setSlot(KeyCodec.slotOf(held.getKey()))
+            .setNumber(held.getValue().number())
+            .build();
+    return new KeyLock(key, KeyCodec.attemptOf(held.getKey()), lock, /* writes= */ true, 0);
+  }
+
+  public boolean hasTombstones() {
+    return !tombstones.isEmpty();
+  }
+
+  public Tombstone tombstone(int slot) {
+    return tombstones.isEmpty() ? Tombstone.NONE : tombstones.getOrDefault(slot, Tombstone.NONE);
+  }
+
+  /** Returns the lowest of the given slots that has a tombstone, or -1. */
+  public int firstTombstone(IntPredicate slots) {
+    for (int slot : tombstones.keySet()) {
+      if (slots.test(slot)) {
+        return slot;
+      }
+    }
+    return -1;
+  }
+
+  /** Returns whether the key's slot may store flushed records of the key's database. */
+  public boolean mayBeFlushed(byte[] key) {
+    return hasTombstones() && tombstone(KeyCodec.slotOf(key)).revision(Databases.of(key)) != 0;
+  }
+
+  /** Returns whether a flush has deleted the stored record. */
+  public boolean isFlushed(byte[] key, DataRecord record) {
+    return tombstone(KeyCodec.slotOf(key)).covers(key, record);
+  }
+}
