@@ -1,5 +1,8 @@
 package dev.flotilla.simulation.protocol;
 
+import java.util.List;
+import java.util.ArrayList;
+import org.junit.jupiter.params.provider.Arguments;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
@@ -16,24 +19,31 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Checks every state of {@code flush.pml} with Spin, which needs a C compiler. */
-class FlushModelIT {
-  private static String model() throws IOException {
-    try (InputStream in = FlushModelIT.class.getResourceAsStream("flush.pml")) {
+/** Checks every state of the Promela models with Spin, which needs a C compiler. */
+class SpinModelsIT {
+  private static final Pattern RULE = Pattern.compile("(?m)^  ([A-Z]+(_[A-Z]+){2,}),$");
+
+  static List<String> models() {
+    return List.of("flush.pml", "cache.pml");
+  }
+
+  private static String source(String model) throws IOException {
+    try (InputStream in = SpinModelsIT.class.getResourceAsStream(model)) {
       return new String(Objects.requireNonNull(in).readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 
-  static Stream<String> rules() throws IOException {
-    return Pattern.compile("(?m)^  ([A-Z]+(_[A-Z]+){2,}),$")
-        .matcher(model())
-        .results()
-        .map(rule -> rule.group(1));
+  static List<Arguments> rules() throws IOException {
+    List<Arguments> all = new ArrayList<>();
+    for (String model : models()) {
+      RULE.matcher(source(model)).results().forEach(rule -> all.add(Arguments.of(model, rule.group(1))));
+    }
+    return all;
   }
 
-  private static String verifyWithout(String rule, Path directory) throws Exception {
-    Files.writeString(directory.resolve("flush.pml"), model());
-    run(directory, "spin", "-DWITHOUT=" + rule, "-a", "flush.pml");
+  private static String verifyWithout(String model, String rule, Path directory) throws Exception {
+    Files.writeString(directory.resolve(model), source(model));
+    run(directory, "spin", "-DWITHOUT=" + rule, "-a", model);
     run(directory, "gcc", "-DSAFETY", "-w", "-o", "pan", "pan.c");
     return run(directory, directory.resolve("pan").toString(), "-n", "-w22");
   }
@@ -55,16 +65,17 @@ class FlushModelIT {
     return Files.readString(output);
   }
 
-  @Test
-  void theDesignHoldsInEveryState(@TempDir Path directory) throws Exception {
-    assertThat(verifyWithout("NO_RULE", directory))
+  @ParameterizedTest
+  @MethodSource("models")
+  void theDesignHoldsInEveryState(String model, @TempDir Path directory) throws Exception {
+    assertThat(verifyWithout(model, "NO_RULE", directory))
         .contains("errors: 0")
         .doesNotContain("too small", "not completed");
   }
 
   @ParameterizedTest
   @MethodSource("rules")
-  void removingARuleGivesACounterexample(String rule, @TempDir Path directory) throws Exception {
-    assertThat(verifyWithout(rule, directory)).contains("assertion violated", "errors: 1");
+  void removingARuleGivesACounterexample(String model, String rule, @TempDir Path directory) throws Exception {
+    assertThat(verifyWithout(model, rule, directory)).contains("assertion violated", "errors: 1");
   }
 }
