@@ -66,6 +66,16 @@ public final class Failures {
     return hasMessage ? "" : name;
   }
 
+  /** Returns the name of this process's user, or its UID if it has none, as in many containers. */
+  public static String processUser() {
+    String name = System.getProperty("user.name");
+    try {
+      return name.equals("?") ? Files.getOwner(Path.of("/proc/self")).getName() : name;
+    } catch (IOException e) {
+      return name;
+    }
+  }
+
   /** Returns the failure and its causes, outermost first. */
   public static Stream<Throwable> causes(Throwable failure) {
     return Stream.iterate(failure, Objects::nonNull, Throwable::getCause).limit(MAX_CAUSES);
@@ -95,7 +105,7 @@ public final class Failures {
       try {
         return Optional.of(
             "%s belongs to %s, and this process runs as %s"
-                .formatted(path, Files.getOwner(path).getName(), System.getProperty("user.name")));
+                .formatted(path, Files.getOwner(path).getName(), processUser()));
       } catch (IOException | UnsupportedOperationException e) {
         // Try the directory above.
       }

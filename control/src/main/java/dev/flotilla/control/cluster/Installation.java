@@ -263,6 +263,12 @@ public record Installation(
     return address.replaceFirst(":\\d+$", "").replaceAll("[\\[\\]]", "");
   }
 
+  /** Returns the command that gives a directory to a user. A bare UID has no login group. */
+  public static String chown(String user, Path directory) {
+    return "chown -R %s %s"
+        .formatted(quote(user.matches("\\d+") ? user : user + ":"), quote(directory.toString()));
+  }
+
   /** Quotes a word for the shell, unless that is unnecessary. */
   public static String quote(String word) {
     return word.matches("[\\w@:./=,+-]+") ? word : "'" + word.replace("'", "'\\''") + "'";

@@ -4,15 +4,19 @@ import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.Installations;
+import dev.flotilla.text.Failures;
 import java.io.IOException;
+import java.nio.file.AccessMode;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
+import java.util.function.BiPredicate;
 import java.util.function.Function;
-import java.util.function.Predicate;
+import java.util.regex.Pattern;
+import java.util.stream.Stream;
 
 /**
  * Checks the owners of a server's files before the server writes anything. Root may use every
@@ -20,15 +24,22 @@ import java.util.function.Predicate;
  *
  * @param user the name of this process's user
  * @param ownerOf returns the name of a file's owner, or empty if there is no such file
- * @param isUsable tests whether this process may read and write a file
+ * @param ownerOfNewFile returns the owner that a file gets if this process creates it in a
+ *     directory
+ * @param isPermitted tests whether this process may use a file in the given way
  */
 public record FileOwners(
-    String user, Function<Path, Optional<String>> ownerOf, Predicate<Path> isUsable) {
+    String user,
+    Function<Path, Optional<String>> ownerOf,
+    Function<Path, Optional<String>> ownerOfNewFile,
+    BiPredicate<Path, AccessMode> isPermitted) {
   public static final FileOwners SYSTEM =
       new FileOwners(
-          System.getProperty("user.name"),
+          Failures.processUser(),
           FileOwners::owner,
-          file -> Files.isReadable(file) && Files.isWritable(file));
+          FileOwners::probeOwner,
+          (file, mode) ->
+              mode == AccessMode.READ ? Files.isReadable(file) : Files.isWritable(file));
 
   private static final String ROOT = "root";
   private static final String LOCK = "LOCK";
@@ -36,6 +47,24 @@ public record FileOwners(
   /** What a node uses in its directory. Anything else there, such as lost+found, is ignored. */
   private static final List<String> NODE_FILES =
       List.of(LOCK, "IDENTITY", "LAYOUT", "wal", "groups");
+
+  /** The files that a node replaces or deletes, but never changes. */
+  private static final Pattern IMMUTABLE = Pattern.compile("IDENTITY|LAYOUT|.*\\.(sst|blob)");
+
+  /** Where the package and the manual install the services. */
+  private static final List<Path> UNIT_DIRECTORIES =
+      List.of(Path.of("/usr/lib/systemd/system"), Path.of("/etc/systemd/system"));
+
+  private static Optional<String> probeOwner(Path directory) {
+    try {
+      Path probe = Files.createTempFile(directory, "owner", ".tmp");
+      Optional<String> owner = owner(probe);
+      Files.delete(probe);
+      return owner;
+    } catch (IOException _) {
+      return Optional.empty();
+    }
+  }
 
   private static Optional<String> owner(Path file) {
     try {
@@ -53,7 +82,7 @@ public record FileOwners(
     for (String name : NODE_FILES) {
       denied = denied.isPresent() ? denied : findDenied(directory.resolve(name));
     }
-    if (ownerOf.apply(directory).isEmpty() && Installations.of(config).usesSystemd()) {
+    if (ownerOf.apply(directory).isEmpty() && isService(config)) {
       denied = Optional.ofNullable(directory.getParent()).filter(this::isDenied);
     }
     if (denied.isPresent()) {
@@ -61,15 +90,16 @@ public record FileOwners(
     }
   }
 
-  public void checkBalancer(ClusterConfig config) {
-    refuseRoot(config, config.logDirectory(), Installation.balancerUnit());
+  public void checkBalancer(ClusterConfig config, String logName) {
+    refuseRoot(
+        config, config.logDirectory().resolve(logName + ".log"), Installation.balancerUnit());
   }
 
   /** Checks the data directory of {@code flotilla up}. */
   public void checkLocalCluster(Path directory) {
-    otherOwner(directory.resolve(LOCK))
+    otherOwner(directory.resolve(LOCK), directory)
         .ifPresent(owner -> {
-          throw rootError(directory, owner, asOwner(owner));
+          throw rootError(directory, owner, asOwner(owner, directory));
         });
   }
 
@@ -80,27 +110,47 @@ public record FileOwners(
    * @param created a file that the server has created if it has run before
    */
   private void refuseRoot(ClusterConfig config, Path created, String unit) {
-    boolean isService = Installations.of(config).usesSystemd();
+    boolean isService = isService(config);
+    Path directory = created.resolveSibling("");
     Optional<String> owner =
-        otherOwner(created)
-            .or(() ->
-                otherOwner(config.directory())
-                    .filter(name -> isService && name.equals(Installation.SERVICE_USER))
-                    .filter(_ -> ownerOf.apply(created).isEmpty()));
+        isService && ownerOf.apply(created).isEmpty()
+            ? otherOwner(config.directory(), config.directory())
+                .filter(Installation.SERVICE_USER::equals)
+            : otherOwner(created, directory);
     if (owner.isPresent()) {
       throw rootError(
           config.directory(),
           owner.get(),
-          isService ? "Start the service instead: systemctl start " + unit : asOwner(owner.get()));
+          isService
+              ? "Start the service instead: systemctl start " + unit
+              : asOwner(owner.get(), directory));
     }
   }
 
-  private Optional<String> otherOwner(Path file) {
-    return ownerOf.apply(file).filter(owner -> user.equals(ROOT) && !owner.equals(ROOT));
+  /** The container image has the package's user and directories too, but no services. */
+  private boolean isService(ClusterConfig config) {
+    return Installations.of(config).usesSystemd()
+        && UNIT_DIRECTORIES.stream()
+            .flatMap(units ->
+                Stream.of(Installation.nodeUnit(""), Installation.balancerUnit())
+                    .map(unit -> units.resolve(unit + ".service")))
+            .anyMatch(unit -> ownerOf.apply(unit).isPresent());
   }
 
-  private static String asOwner(String owner) {
-    return "Repeat the command as that user, with sudo -u " + owner + ".";
+  /**
+   * Returns the file's owner, if this process is root and its new files in the directory would get
+   * another. NFS with {@code root_squash} and shared folders give root's own files to another user.
+   */
+  private Optional<String> otherOwner(Path file, Path directory) {
+    return ownerOf
+        .apply(file)
+        .filter(owner -> user.equals(ROOT) && !owner.equals(ROOT))
+        .filter(owner -> !ownerOfNewFile.apply(directory).equals(Optional.of(owner)));
+  }
+
+  private static String asOwner(String owner, Path directory) {
+    return "Repeat the command as that user, with sudo -u %s. Or, to use root from now on: %s"
+        .formatted(owner, Installation.chown(ROOT, directory));
   }
 
   private static CommandFailure rootError(Path directory, String owner, String advice) {
@@ -111,7 +161,11 @@ public record FileOwners(
   }
 
   private boolean isDenied(Path file) {
-    return !isUsable.test(file) && ownerOf.apply(file).isPresent();
+    boolean isUsable =
+        isPermitted.test(file, AccessMode.READ)
+            && (IMMUTABLE.matcher(String.valueOf(file.getFileName())).matches()
+                || isPermitted.test(file, AccessMode.WRITE));
+    return !isUsable && ownerOf.apply(file).isPresent();
   }
 
   private Optional<Path> findDenied(Path file) throws IOException {
@@ -133,14 +187,15 @@ public record FileOwners(
 
   private CommandFailure deniedError(ClusterConfig config, ClusterConfig.Node node, Path file) {
     String owner = ownerOf.apply(file).orElse("another user");
-    boolean isService = Installations.of(config).usesSystemd();
+    boolean isService = isService(config);
     String start = "systemctl start " + Installation.nodeUnit(node.name());
     // Root's run also leaves logs beside the node's directory.
     Path tree =
         isService && file.startsWith(config.directory()) ? config.directory() : node.directory();
     String repair =
-        (owner.equals(user) ? "chmod -R u+rwX " : "chown -R " + user + ": ")
-            + Installation.quote(tree.toString());
+        owner.equals(user)
+            ? "chmod -R u+rwX " + Installation.quote(tree.toString())
+            : Installation.chown(user, tree);
     String advice;
     if (!isService) {
       advice =

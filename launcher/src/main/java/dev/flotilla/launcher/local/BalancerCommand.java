@@ -95,7 +95,8 @@ public final class BalancerCommand implements Callable<Integer> {
         select(clusterOption.withRunningOverrides(set.overrides()));
     Overrides overrides = selection.overrides();
     ClusterConfig cluster = selection.config();
-    FileOwners.SYSTEM.checkBalancer(cluster);
+    String log = logName(cluster.balancer());
+    FileOwners.SYSTEM.checkBalancer(cluster, log);
     SettingWarnings.ofBalancer(cluster).forEach(terminal::printErr);
     HostPort listen = cluster.balancer().listen();
     Preflight.requireTlsIfExposed(cluster, Map.of("balancer http", listen));
@@ -118,7 +119,6 @@ public final class BalancerCommand implements Callable<Integer> {
               + (key.equals("balancer.etcd") ? ", or none with --set balancer.etcd=" : "."));
     }
     cluster = withRedis(cluster, overrides);
-    String log = logName(cluster.balancer());
     // Starts logging, and installs the signal handlers.
     StopSignals signals =
         ServerStartup.begin(

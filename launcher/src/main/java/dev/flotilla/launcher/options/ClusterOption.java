@@ -5,6 +5,7 @@ import dev.flotilla.launcher.cluster.DataDirectory;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.launcher.exit.CommandFailure;
+import dev.flotilla.server.ServerException;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.config.ClusterYaml;
 import dev.flotilla.server.config.ConfiguredBalancers;
@@ -107,7 +108,13 @@ public final class ClusterOption {
     if (!isDefaultPortLive.getAsBoolean()) {
       return false;
     }
-    ClusterConfig installed = ClusterYaml.read(installedFile, Overrides.none());
+    ClusterConfig installed;
+    try {
+      installed = ClusterYaml.read(installedFile, Overrides.none());
+    } catch (ServerException _) {
+      // A file that this user cannot read must not hide the balancer that responds.
+      return true;
+    }
     return installed.security().tls() == null
         || ConfiguredBalancers.all(installed).stream()
             .map(each -> each.http().listen())

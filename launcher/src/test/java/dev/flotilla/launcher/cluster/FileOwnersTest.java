@@ -13,11 +13,14 @@ import dev.flotilla.server.config.Overrides;
 import dev.flotilla.server.upgrade.NodeDirectory;
 import java.io.IOException;
 import java.nio.file.AccessDeniedException;
+import java.nio.file.AccessMode;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -26,7 +29,11 @@ final class FileOwnersTest {
   private static final ClusterConfig PACKAGED =
       ClusterYaml.read(Path.of("../deploy/packages/cluster.yaml"), Overrides.none());
 
-  private final Map<Path, String> owners = new HashMap<>();
+  private static final Path UNIT = Path.of("/usr/lib/systemd/system/flotilla-node@.service");
+
+  private final Map<Path, String> owners = new HashMap<>(Map.of(UNIT, "root"));
+  private final Map<Path, String> ownersOfNewFiles = new HashMap<>();
+  private final Set<Path> readable = new HashSet<>();
 
   @TempDir private Path folder;
 
@@ -34,7 +41,11 @@ final class FileOwnersTest {
     return new FileOwners(
         user,
         file -> Optional.ofNullable(owners.get(file)),
-        file -> user.equals("root") || user.equals(owners.get(file)));
+        directory -> Optional.of(ownersOfNewFiles.getOrDefault(directory, user)),
+        (file, mode) ->
+            user.equals("root")
+                || user.equals(owners.get(file))
+                || (mode == AccessMode.READ && readable.contains(file)));
   }
 
   private static String refusal(ThrowingCallable check) {
@@ -51,7 +62,7 @@ final class FileOwnersTest {
       assertThat(refusal(() -> as(user).checkNode(PACKAGED, PACKAGED.node(1))))
           .contains("belongs to flotilla", "systemctl start flotilla-node@n1");
     }
-    assertThat(refusal(() -> as("root").checkBalancer(PACKAGED)))
+    assertThat(refusal(() -> as("root").checkBalancer(PACKAGED, "balancer")))
         .endsWith("systemctl start flotilla-balancer");
   }
 
@@ -73,6 +84,45 @@ final class FileOwnersTest {
 
     owners.put(folder.resolve("LOCK"), "ann");
     assertThat(refusal(() -> as("root").checkLocalCluster(folder))).contains("sudo -u ann");
+  }
+
+  @Test
+  void rootMayStartInAContainerThatHasTheServicesDirectories() throws IOException {
+    owners.putAll(Map.of(PACKAGED.directory(), "flotilla", PACKAGED.logDirectory(), "flotilla"));
+    assertThat(refusal(() -> as("root").checkBalancer(PACKAGED, "balancer"))).contains("systemctl");
+
+    owners.remove(UNIT);
+    as("root").checkNode(PACKAGED, PACKAGED.node(1));
+    as("root").checkBalancer(PACKAGED, "balancer");
+
+    owners.put(PACKAGED.node(1).directory().resolve("LOCK"), "flotilla");
+    assertThat(refusal(() -> as("root").checkNode(PACKAGED, PACKAGED.node(1))))
+        .doesNotContain("systemctl")
+        .endsWith("chown -R root: /var/lib/flotilla/n1");
+  }
+
+  @Test
+  void rootMayStartAgainWhereItsFilesGoToAnotherUser() {
+    owners.put(folder.resolve("LOCK"), "nobody");
+    assertThat(refusal(() -> as("root").checkLocalCluster(folder))).contains("belongs to nobody");
+
+    ownersOfNewFiles.put(folder, "nobody");
+    as("root").checkLocalCluster(folder);
+  }
+
+  @Test
+  void tablesNeedOnlyBeReadableButTheLogMustBeWritable() throws IOException {
+    ClusterConfig local = new LocalLayout(8_080, 1, 1).config("c", folder);
+    Path directory = local.node(1).directory();
+    readable.add(
+        Files.createFile(Files.createDirectories(directory.resolve("groups")).resolve("1.sst")));
+    readable.forEach(file -> owners.put(file, "root"));
+    as("1000").checkNode(local, local.node(1));
+
+    readable.add(Files.createDirectory(directory.resolve("wal")));
+    readable.forEach(file -> owners.put(file, "root"));
+    assertThat(refusal(() -> as("1000").checkNode(local, local.node(1))))
+        .endsWith("chown -R 1000 " + directory);
   }
 
   @Test

@@ -68,6 +68,9 @@ final class ClusterOptionTest {
         .as("another cluster has the default port")
         .isPresent();
     assertThat(new ClusterOption(EARLIER, installed, () -> false).file()).isEmpty();
+
+    Files.writeString(installed, "cluster: [");
+    assertThat(new ClusterOption(Map.of(), installed, () -> true).balancer()).isPresent();
   }
 
   @Test

@@ -126,9 +126,8 @@ public record NodeDirectory(long incarnation, NodeLevel level) {
 
   private static String advice(ClusterConfig.Node self, Exception cause) {
     if (isDenied(cause)) {
-      return "Give the node its files, as root on this machine: chown -R %s: %s"
-          .formatted(
-              System.getProperty("user.name"), Installation.quote(self.directory().toString()));
+      return "Give the node its files, as root on this machine: "
+          + Installation.chown(Failures.processUser(), self.directory());
     }
     if (mentions(cause, "Too many open files")) {
       return "Raise the limit on open files to 65536, with ulimit -n or LimitNOFILE.";
