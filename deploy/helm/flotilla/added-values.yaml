@@ -2,7 +2,7 @@
 # when `helm upgrade --reuse-values` leaves them out, because Helm does not let them read values.yaml.
 pools: []
 retiredGroups: []
-tls: {certManager: false, secret: "", insecure: false}
+tls: {certManager: false, secret: "", insecure: false, minVersion: "1.3"}
 node:
   zoneFromLabel: false
   zoneSpread: auto

@@ -53,6 +53,8 @@ tls:
   secret: ""
   # No encryption and no authentication. Only the network policy protects the cluster.
   insecure: false
+  # 1.2 lets clients without TLS 1.3 connect. After a change, restart the balancers.
+  minVersion: "1.3"
 
 clusterDomain: cluster.local
 

@@ -17,13 +17,17 @@ data:
     cluster: {{ include "flotilla.clusterId" . | quote }}
     data-dir: /var/lib/flotilla
 
+    {{- $tls12 := eq (toString .Values.tls.minVersion) "1.2" }}
     {{- if eq (include "flotilla.tlsSource" .) "secret" }}
-    tls: /etc/flotilla-tls
+    tls: {{ ternary "{directory: /etc/flotilla-tls, min-version: 1.2}" "/etc/flotilla-tls" $tls12 }}
     {{- else if eq (include "flotilla.tlsSource" .) "certManager" }}
     tls:
       ca: /etc/flotilla-tls/ca.crt
       certificate: /etc/flotilla-tls/tls.crt
       key: /etc/flotilla-tls/tls.key
+      {{- if $tls12 }}
+      min-version: 1.2
+      {{- end }}
     {{- else }}
     # Balancers forward admin requests. The network policy keeps other pods away from the nodes.
     admin: any

@@ -329,6 +329,18 @@ class HelmChartTest {
   }
 
   @Test
+  void tls12IsPermittedOnlyOnRequest() throws IOException {
+    for (String source : List.of("secret: certs", "certManager: true")) {
+      ClusterConfig.Tls usual = cluster(render("tls: {" + source + "}")).security().tls();
+      ClusterConfig.Tls lowered =
+          cluster(render("tls: {minVersion: 1.2, " + source + "}")).security().tls();
+      assertThat(usual.minVersion()).isNull();
+      assertThat(lowered.minVersion()).isEqualTo(ClusterConfig.TlsVersion.TLS_1_2);
+      assertThat(lowered.authorities()).isEqualTo(usual.authorities());
+    }
+  }
+
+  @Test
   void certManagerMakesTheCertificatesThatTheClusterFileNames() throws IOException {
     Manifests manifests =
         render("{tls: {certManager: true}, metrics: {serviceMonitor: {enabled: true}}}");
