@@ -58,8 +58,8 @@ public final class StoredKey {
 
   /**
    * Returns {@code string}, or for a Redis collection {@code hash}, {@code list}, {@code set},
-   * {@code zset} or {@code stream}. This client can replace or delete a collection and set its TTL,
-   * but not read it.
+   * {@code zset} or {@code stream}, or {@code large_string} for a Redis string of more than 4 MiB.
+   * This client can replace or delete such a key and set its TTL, but not read it.
    *
    * {@snippet :
    * long hashes = client.scan("redis/").filter(key -> key.type().equals("hash")).count();

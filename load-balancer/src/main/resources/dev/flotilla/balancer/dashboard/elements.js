@@ -20,6 +20,7 @@ function fields({ fields: shown, fieldCount }) {
 
 const TYPES = {
   string: { name: 'string', nouns: ['value'], columns: { Value: value } },
+  large_string: { name: 'large string' },
   hash: { name: 'hash', nouns: ['field'], columns: { Field: (field) => text(field.name), Value: value } },
   list: { name: 'list', nouns: ['element'], columns: { Index: rank, Element: value } },
   set: { name: 'set', nouns: ['member'], columns: { Member: value } },

@@ -95,7 +95,6 @@ public final class RedisEngine {
       EngineEvents events) {
     this.table = table;
     this.environment = environment;
-
     this.inputLimits = InputLimits.forJobMemory(environment.memory().plan().commandBytes());
     this.events = events;
     TaskLoop tasks = new TaskLoop(environment.loop(), environment.router());

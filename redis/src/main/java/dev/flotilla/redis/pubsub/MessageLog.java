@@ -5,13 +5,14 @@ import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.range.KeyInterval;
+import dev.flotilla.redis.syntax.Integers;
 import dev.flotilla.redis.syntax.PackedStrings;
 import dev.flotilla.redis.tree.StoredString;
 import dev.flotilla.redis.view.CommandContext;
 import dev.flotilla.slot.Slots;
 import java.util.ArrayList;
-import java.util.BitSet;
 import java.util.Collections;
+import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -33,6 +34,12 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Sharded channels have one such log per slot, with the head {@code redis/shards/{SLOT}#0}.
  * Their messages are therefore spread over all groups, and are ordered only within a slot.
+ *
+ * <p>A large message is a reference: its index in the batch, its channel, and the key of its text.
+ * Balancers before 0.7.0 must still deliver the other messages, so the references are where they do
+ * not look. That is the key {@code redis/{pubsub}#references}, which is written after the chunks. A
+ * sharded log cannot always write two keys at once. It ends with a message to a channel whose name
+ * is too long for a subscription, which no pattern can match there either.
  */
 public final class MessageLog {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("redis/{pubsub}#");
@@ -50,6 +57,12 @@ public final class MessageLog {
   /** The head key that all channels share, except the sharded channels of SPUBLISH. */
   public static final ByteString HEAD = PREFIX.concat(ByteString.copyFromUtf8("0"));
 
+  private static final ByteString REFERENCES_KEY =
+      PREFIX.concat(ByteString.copyFromUtf8("references"));
+
+  private static final ByteString REFERENCES_CHANNEL =
+      ByteString.copyFrom(new byte[Topic.MAX_NAME_BYTES + 1]);
+
   /** A message to publish. */
   public record Message(
       ByteString channel, ByteString text, boolean isSharded, boolean isReference) {
@@ -62,7 +75,7 @@ public final class MessageLog {
       if (text.size() <= context.valueSizes().inlineBytes()) {
         return new Message(channel, text, isSharded, /* isReference= */ false);
       }
-      // Balancers before 0.7.0 skip a whole entry with references, so other jobs must not share it.
+      // The text rarely fits an ordinary transaction, so it is not tried in one.
       if (!context.limits().isLarge()) {
         throw context.limits().exceeded("ERR a large message needs a transaction of its own");
       }
@@ -113,40 +126,43 @@ public final class MessageLog {
     return writes;
   }
 
-  /**
-   * Returns the writes for one log.
-   *
-   * @param messages alternating channels and messages; not empty
-   */
+  /** Returns the writes for one log. */
   private static List<Command> writes(ByteString head, List<Message> messages, int maxValueBytes) {
     List<ByteString> strings = new ArrayList<>(2 * messages.size());
-    BitSet references = new BitSet(0);
-    for (Message message : messages) {
-      references.set(strings.size() / 2, message.isReference);
-      Collections.addAll(strings, message.channel, message.text);
+    List<ByteString> references = new ArrayList<>(0);
+    for (int i = 0; i < messages.size(); i++) {
+      Message message = messages.get(i);
+      if (message.isReference) {
+        Collections.addAll(references, Integers.format(i), message.channel, message.text);
+      } else {
+        Collections.addAll(strings, message.channel, message.text);
+      }
     }
-    // An odd string at the end has a bit for each message, which is set for a reference.
-    if (!references.isEmpty()) {
-      strings.add(ByteString.copyFrom(references.toByteArray()));
+    if (!references.isEmpty() && !head.equals(HEAD)) {
+      Collections.addAll(strings, REFERENCES_CHANNEL, PackedStrings.pack(references));
     }
     ByteString packed = PackedStrings.pack(strings);
     List<Command> writes = new ArrayList<>(1);
-    for (int from = 0; from < packed.size(); from += maxValueBytes) {
-      Put.Builder put =
-          Put.newBuilder()
-              .setKey(chunkKey(head, writes.size()))
-              .setValue(packed.substring(from, Math.min(packed.size(), from + maxValueBytes)))
-              .setTtlMillis(TTL_MILLIS);
-      writes.add(Command.newBuilder().setPut(put).build());
+    for (int from = 0; from == 0 || from < packed.size(); from += maxValueBytes) {
+      int to = Math.min(packed.size(), from + maxValueBytes);
+      writes.add(put(chunkKey(head, writes.size()), packed.substring(from, to)));
+    }
+    if (!references.isEmpty() && head.equals(HEAD)) {
+      writes.add(put(REFERENCES_KEY, PackedStrings.pack(references)));
     }
     return writes;
+  }
+
+  private static Command put(ByteString key, ByteString value) {
+    return Command.newBuilder()
+        .setPut(Put.newBuilder().setKey(key).setValue(value).setTtlMillis(TTL_MILLIS))
+        .build();
   }
 
   /**
    * The messages that one transaction wrote to one log.
    *
    * @param revision the revision of the head key
-   * @param messages alternating channels and messages
    */
   record Entry(ByteString head, long revision, List<Message> messages, int bytes) {}
 
@@ -157,16 +173,21 @@ public final class MessageLog {
       ByteString head = events.get(i).getKv().getKey();
       if (head.endsWith(HEAD_SUFFIX) && isPut(events.get(i), head)) {
         ByteString packed = events.get(i).getKv().getValue();
-        for (int n = 1; i + n < events.size() && isPut(events.get(i + n), chunkKey(head, n)); n++) {
+        int n = 1;
+        for (; i + n < events.size() && isPut(events.get(i + n), chunkKey(head, n)); n++) {
           packed = packed.concat(events.get(i + n).getKv().getValue());
         }
+        ByteString references =
+            i + n < events.size() && isPut(events.get(i + n), REFERENCES_KEY)
+                ? events.get(i + n).getKv().getValue()
+                : ByteString.EMPTY;
         // In these events, the version field holds the key's revision.
         entries.add(
             new Entry(
                 head,
                 events.get(i).getKv().getVersion(),
-                unpack(packed, !head.equals(HEAD)),
-                packed.size()));
+                unpack(packed, references, !head.equals(HEAD)),
+                packed.size() + references.size()));
       }
     }
     return entries;
@@ -180,20 +201,39 @@ public final class MessageLog {
    * Decodes a value, or returns an empty list if it is malformed. A client of another protocol may
    * have written arbitrary bytes to the key.
    */
-  private static List<Message> unpack(ByteString packed, boolean isSharded) {
+  private static List<Message> unpack(ByteString packed, ByteString references, boolean isSharded) {
     try {
       List<ByteString> strings = PackedStrings.unpack(packed);
-      BitSet references =
-          BitSet.valueOf(strings.size() % 2 == 0 ? new byte[0] : strings.getLast().toByteArray());
-      List<Message> messages = new ArrayList<>(strings.size() / 2);
-      for (int i = 0; i + 1 < strings.size(); i += 2) {
-        messages.add(
-            new Message(strings.get(i), strings.get(i + 1), isSharded, references.get(i / 2)));
+      List<Message> small = new ArrayList<>(strings.size() / 2);
+      for (int i = 0; strings.size() % 2 == 0 && i < strings.size(); i += 2) {
+        if (strings.get(i).equals(REFERENCES_CHANNEL)) {
+          return merge(small, strings.get(i + 1), isSharded);
+        }
+        small.add(
+            new Message(strings.get(i), strings.get(i + 1), isSharded, /* isReference= */ false));
       }
-      return messages;
+      return references.isEmpty() ? small : merge(small, references, isSharded);
     } catch (IllegalArgumentException malformed) {
       return List.of();
     }
+  }
+
+  /** Puts the large messages at their places among the small ones. */
+  private static List<Message> merge(
+      List<Message> small, ByteString references, boolean isSharded) {
+    List<ByteString> fields = PackedStrings.unpack(references);
+    List<Message> all = new ArrayList<>();
+    Iterator<Message> rest = small.iterator();
+    for (int i = 0; i + 2 < fields.size(); i += 3) {
+      int index = Integer.parseInt(fields.get(i).toStringUtf8());
+      while (all.size() < index && rest.hasNext()) {
+        all.add(rest.next());
+      }
+      all.add(
+          new Message(fields.get(i + 1), fields.get(i + 2), isSharded, /* isReference= */ true));
+    }
+    rest.forEachRemaining(all::add);
+    return all;
   }
 
   private static ByteString chunkKey(ByteString head, int number) {

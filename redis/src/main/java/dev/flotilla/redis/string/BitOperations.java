@@ -116,6 +116,8 @@ public final class BitOperations {
     if (operation == Operation.AND || operation == Operation.NOT) {
       Arrays.fill(result, (byte) -1);
     }
+    // AND has cleared the result from here on, so short and absent sources need not do it again.
+    int clearFrom = length;
     for (StoredString source : sources) {
       int[] end = {0};
       source.scan(
@@ -131,7 +133,8 @@ public final class BitOperations {
             return true;
           });
       if (operation == Operation.AND) {
-        Arrays.fill(result, end[0], length, (byte) 0);
+        Arrays.fill(result, Math.min(end[0], clearFrom), clearFrom, (byte) 0);
+        clearFrom = Math.min(end[0], clearFrom);
       }
     }
     return result;

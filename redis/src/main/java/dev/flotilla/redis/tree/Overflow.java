@@ -182,6 +182,10 @@ final class Overflow {
     return new Reference(old.first, value.size(), old.chunkBytes, stamp, ByteString.EMPTY);
   }
 
+  boolean isChanged(long number) {
+    return changes.containsKey(number);
+  }
+
   /** Copies a chunk, and counts the copy against the job's memory until it is saved. */
   ByteString copyOf(ByteString chunk) {
     copiedBytes += chunk.size();

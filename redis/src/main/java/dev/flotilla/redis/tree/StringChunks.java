@@ -154,7 +154,9 @@ final class StringChunks {
     before.copyTo(bytes, 0);
     piece.copyTo(bytes, start);
     ByteString after = UnsafeByteOperations.unsafeWrap(bytes);
-    store.limits.chargePageMemory(bytes.length);
+    // A chunk that this command has changed before is counted already.
+    boolean isCounted = old != null && overflow.isChanged(old.first());
+    store.limits.chargePageMemory(bytes.length - (isCounted ? before.size() : 0));
     tree.putReference(
         path,
         key,

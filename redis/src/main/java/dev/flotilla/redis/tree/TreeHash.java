@@ -88,8 +88,8 @@ public final class TreeHash extends StoredCollection<HashField> {
   }
 
   public boolean remove(ByteString name) {
-    // An expired field is hidden, and stays stored. Removing it would turn a command
-    // that finds nothing into a write.
+    // An expired field is hidden, and stays stored. Removing it would turn a command that finds
+    // nothing into a write.
     return expiring != null && expiring.deadlineOf(name) != 0
         ? expiring.remove(name)
         : tree.remove(tree.find(name.toByteArray()));

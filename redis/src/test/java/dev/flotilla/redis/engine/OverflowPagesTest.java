@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import static java.util.stream.Collectors.joining;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -11,6 +12,7 @@ import dev.flotilla.redis.view.ValueSizes;
 import java.time.Duration;
 import java.util.List;
 import java.util.Random;
+import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -145,6 +147,32 @@ final class OverflowPagesTest {
     assertThat(redis.groups.answeredBytes).isLessThan(40_000);
     assertThat(redis.groups.commands.stream().mapToInt(it -> it.getSerializedSize()).sum())
         .isLessThan(3_000);
+  }
+
+  private Client clientWithFullSizePages() {
+    redis.largeJobs = redis.largeJobs.withValueSizes(new ValueSizes(4096, 16 << 10, 512 << 20));
+    return redis.addBalancer().connect();
+  }
+
+  @Test
+  void aChunkThatBitfieldChangesOftenCountsOnceAgainstTheMemory() {
+    Client full = clientWithFullSizePages();
+
+    Reply reply = full.run("BITFIELD k" + " INCRBY u32 #4095 1".repeat(40_000));
+
+    assertThat(reply).isInstanceOf(Reply.Array.class);
+    assertThat(ReplyText.of(full.run("BITFIELD k GET u32 #4095"))).isEqualTo("[:40000]");
+  }
+
+  /** Clearing the whole result for each absent source would take minutes. */
+  @Test
+  void bitopAndOfASparseBitmapAndManyAbsentKeysEnds() {
+    Client full = clientWithFullSizePages();
+    full.run("SETBIT k " + ((1 << 30) - 1) + " 1");
+    String absent = IntStream.range(0, 10_000).mapToObj(i -> " a" + i).collect(joining());
+
+    assertThat(full.run("BITOP AND d k" + absent)).isEqualTo(Reply.integer(128 << 20));
+    assertThat(full.run("BITCOUNT d")).isEqualTo(Reply.ZERO);
   }
 
   @Test

@@ -7,13 +7,13 @@ import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.level.Levels;
 import dev.flotilla.proto.operation.Conditions;
 import dev.flotilla.proto.operation.TxnLimits;
-import dev.flotilla.proto.operation.ValueLimits;
 import dev.flotilla.redis.dump.CollectionWriter;
 import dev.flotilla.redis.dump.DumpException;
 import dev.flotilla.redis.dump.Element;
 import dev.flotilla.redis.dump.ValueEncoder;
 import dev.flotilla.redis.tree.CollectionHeader;
 import dev.flotilla.redis.view.KeyType;
+import dev.flotilla.redis.view.RedisKeys;
 import dev.flotilla.redis.view.ValueSizes;
 import dev.flotilla.text.OneLine;
 import dev.flotilla.transfer.AbandonedValueException;
@@ -84,8 +84,11 @@ public final class StoreTarget implements KeyTarget {
     } else if (key.expiresAtMillis() != 0) {
       put.setTtlMillis(Math.max(1, key.expiresAtMillis() - clockMillis.getAsLong()));
     }
+    // Only the Redis port can read a large value, so other keys keep the limit of one record.
     ValueSizes sizes =
-        ValueSizes.STANDARD.inCluster(ValueLimits.MAX_BYTES, featureLevel >= Levels.V0_7);
+        featureLevel >= Levels.V0_7 && key.name().startsWith(RedisKeys.ROOT)
+            ? ValueSizes.STANDARD
+            : ValueSizes.INLINE;
     if (key.type() == KeyType.STRING) {
       key.value().read(string -> put.setValue(((Element.Value) string).value()));
       if (put.getValue().size() <= sizes.inlineBytes() || !sizes.allowsLargeValues()) {

@@ -258,6 +258,17 @@ class FileImportTest {
         .hasMessage("The key of line 1 was not written: too large.");
   }
 
+  /** Only the Redis port could read it as a large string, and that cannot reach the key. */
+  @Test
+  void aLargeValueOutsideTheRedisDatabasesIsRefused() {
+    KvAnswer refused =
+        KvAnswer.Failed.notApplied(1, 1, KvAnswer.FailureCode.TOO_LARGE, "too large");
+    answers = request -> request instanceof KvRequest.Write ? refused : APPLIED;
+    assertThatThrownBy(() -> written(export(1, (4 << 20) + 1)))
+        .hasMessageEndingWith("was not written: too large.");
+    assertThat(sent).hasSize(1);
+  }
+
   @Test
   void nothingIsSentAfterABatchThatFailed() {
     byte[] input = "{\"key\":\"a\",\"value\":\"b\"}\n".repeat(4).getBytes(StandardCharsets.UTF_8);
