@@ -293,6 +293,11 @@ final class ChangeHistory {
         return endBefore(entry, offset, events, query.getRevision());
       }
       ByteString key = changes.key(at);
+      if (interval != null && changes.tag(at) == FLUSH) {
+        // A flush also concerns a watch on a part of the database.
+        KeyInterval watched = interval.intersect(KeyInterval.ofPrefix(key));
+        key = watched.isEmpty() ? key : watched.start();
+      }
       if (key.isEmpty()
           || (matchesFilter(at, query) && (interval == null || interval.contains(key)))) {
         Event event = key.isEmpty() ? slotArrivalEventAt(at) : eventAt(at, key, query);

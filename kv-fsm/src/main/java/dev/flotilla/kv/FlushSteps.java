@@ -123,7 +123,10 @@ final class FlushSteps {
       state.raiseRevision(slot, 0);
       lock = new FlushLock(state.revision(slot), state.clockMillis(), databases);
       records.replace(key, null, lock);
-      // The flush may be acknowledged before this group learns the decision.
+    }
+    if (blocker == null) {
+      // The flush may be acknowledged before this group learns the decision. Resetting the caches
+      // any earlier would not do, because a key can be cached while it has a read lock of its own.
       state.invalidationLog().stop();
     }
     return result
@@ -227,7 +230,9 @@ final class FlushSteps {
   void addTombstone(int slot, int databases) {
     if (databases != 0 && state.revision(slot) != 0) {
       state.raiseRevision(slot, 0);
-      setTombstone(slot, table.tombstone(slot).withFlush(databases, state.revision(slot)));
+      setTombstone(
+          slot,
+          table.tombstone(slot).withFlush(databases, state.revision(slot), state.clockMillis()));
     }
   }
 
@@ -243,7 +248,7 @@ final class FlushSteps {
 
   /** Returns the next step of the sweep, or empty if there is nothing to remove. */
   Optional<Wake> wake() {
-    if (nextSlot() < 0) {
+    if (!hasWork()) {
       return Optional.empty();
     }
     // The index marks the step as background work, and distinguishes it from the previous one.
@@ -258,34 +263,61 @@ final class FlushSteps {
             Command.newBuilder().setTick(tick).build().toByteArray()));
   }
 
-  /** Returns the slot to sweep, or -1. Nothing may change the records that a move controls. */
-  private int nextSlot() {
-    return table.hasTombstones()
-        ? table.firstTombstone(slot -> !state.slotMigrations().isMoving(slot))
-        : -1;
+  private boolean hasWork() {
+    return table.hasTombstones() && table.slotsByAge().stream().anyMatch(this::mayBeSwept);
+  }
+
+  /** Nothing may change the records that a move controls. */
+  private boolean mayBeSwept(int slot) {
+    return !state.slotMigrations().isMoving(slot);
   }
 
   /** Removes a limited number of flushed records, and returns whether any may remain. */
   boolean sweep() {
     recordsLeft = SWEEP_RECORDS;
     bytesLeft = SWEEP_BYTES;
+    List<SweptRange> ranges = new ArrayList<>();
+    // A slot has few keys, so an iterator for each would cost more than their removal.
+    state.stagedWrites().scanSeries(() -> scanOldest(ranges));
     long now = state.clockMillis();
     long messages = 0;
-    for (int slot = nextSlot(); slot >= 0 && recordsLeft > 0 && bytesLeft > 0; slot = nextSlot()) {
-      KeyInterval keys = table.tombstone(slot).unswept();
-      messages += (long) sweep(slot, keys) * state.watches().watchMessagesPerDelete(keys, now);
-      recordsLeft -= RECORDS_PER_SEEK;
+    for (SweptRange range : ranges) {
+      range.flushed().forEach(found -> records.removeFlushed(found.getKey(), found.getValue()));
+      setTombstone(range.slot(), range.remaining());
+      messages +=
+          (long) range.flushed().size() * state.watches().watchMessagesPerDelete(range.keys(), now);
     }
     long share = (long) MESSAGES_PER_SECOND * Math.max(1, state.slotTable().ownedCount());
     long millis = Math.ceilDiv(1_000 * messages * Slots.COUNT, share);
     drainedAtMillis =
         Math.max(drainedAtMillis, now - BURST_MILLIS) + Math.min(millis, MAX_PAUSE_MILLIS);
-    return nextSlot() >= 0;
+    return hasWork();
   }
 
-  /** Sweeps the range in one slot until the step's limits, and returns the keys removed. */
-  private int sweep(int slot, KeyInterval keys) {
-    Tombstone tombstone = table.tombstone(slot);
+  /** The flushed records that a step has found in one slot, and the tombstone without them. */
+  private record SweptRange(
+      int slot,
+      KeyInterval keys,
+      List<Map.Entry<byte[], DataRecord>> flushed,
+      Tombstone remaining) {}
+
+  private void scanOldest(List<SweptRange> ranges) {
+    for (int slot : table.slotsByAge()) {
+      Tombstone tombstone = mayBeSwept(slot) ? table.tombstone(slot) : Tombstone.NONE;
+      while (tombstone.databases() != 0) {
+        if (recordsLeft <= 0 || bytesLeft <= 0) {
+          return;
+        }
+        ranges.add(scan(slot, tombstone));
+        tombstone = ranges.getLast().remaining();
+        recordsLeft -= RECORDS_PER_SEEK;
+      }
+    }
+  }
+
+  /** Scans one database of the slot until the step's limits. */
+  private SweptRange scan(int slot, Tombstone tombstone) {
+    KeyInterval keys = tombstone.unswept();
     List<Map.Entry<byte[], DataRecord>> flushed = new ArrayList<>();
     @Nullable ByteString[] next = {null};
     state.scanWithinPrefix(
@@ -304,8 +336,6 @@ final class FlushSteps {
           }
           return true;
         });
-    flushed.forEach(found -> records.removeFlushed(found.getKey(), found.getValue()));
-    setTombstone(slot, tombstone.sweptUntil(next[0]));
-    return flushed.size();
+    return new SweptRange(slot, keys, flushed, tombstone.sweptUntil(next[0]));
   }
 }

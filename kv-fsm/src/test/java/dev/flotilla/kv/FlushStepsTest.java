@@ -39,6 +39,7 @@ import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.SizeStep;
 import dev.flotilla.proto.kv.v1.SlotLock;
+import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.raft.env.SimulatedDisk;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import dev.flotilla.raft.fsm.Wake;
@@ -186,6 +187,31 @@ final class FlushStepsTest {
   }
 
   @Test
+  void aWatchOnAPartOfTheDatabaseIsToldOfTheFlush() {
+    flush();
+
+    assertThat(flushEvents(PREFIX)).containsExactly(utf8(PREFIX));
+    assertThat(flushEvents("redis/")).containsExactly(utf8("redis/0/"));
+    assertThat(flushEvents("redis/1/")).isEmpty();
+  }
+
+  private List<ByteString> flushEvents(String prefix) {
+    Query.Builder query = Query.newBuilder();
+    query
+        .getEventsBuilder()
+        .setRevision(group.machine.applied().index())
+        .setKey(utf8(prefix))
+        .setRangeEnd(Objects.requireNonNull(KeyInterval.ofPrefix(utf8(prefix)).end()))
+        .setWithNotes(true);
+    byte[] answer = group.machine.query(query.build().toByteArray(), 0);
+    var result = Messages.parse(dev.flotilla.proto.mvcc.v1.QueryResult.parser(), answer);
+    return Objects.requireNonNull(result).getEvents().getEventsList().stream()
+        .filter(Event::getFlushed)
+        .map(event -> event.getKv().getKey())
+        .toList();
+  }
+
+  @Test
   void aSecondFlushHidesWhatWasWrittenBehindTheSweep() {
     flush();
     group.apply(put(key(0), "new"));
@@ -202,6 +228,22 @@ final class FlushStepsTest {
     group.apply(put("redis/0/~", ""));
     flush();
     assertThat(group.get("redis/0/~").getStatus()).isEqualTo(STATUS_NOT_FOUND);
+  }
+
+  @Test
+  void repeatedFlushesDoNotKeepTheSweepInEmptySlots() {
+    group.applyEntry(
+        IntStream.range(0, 100).mapToObj(i -> put("redis/1/" + i, "")).toArray(Command[]::new));
+    group.applyEntry(
+        IntStream.range(KEYS, 4_500).mapToObj(i -> put(key(i), "")).toArray(Command[]::new));
+    long before = group.machine.stats().keys();
+
+    for (int i = 0; i < 5; i++) {
+      group.tickAfter(1);
+      flush();
+    }
+
+    assertThat(group.machine.stats().keys()).isLessThan(before);
   }
 
   @Test
@@ -223,12 +265,7 @@ final class FlushStepsTest {
     assertThat(group.get(LAST).getStatus()).isEqualTo(STATUS_SLOT_MOVING);
     assertThat(group.query(Commands.list("", 1)).getStatus()).isEqualTo(STATUS_SLOT_MOVING);
     assertThat(count(group).hasOldestLockMillis()).isTrue();
-    JournalPage next =
-        rollCall(
-            group,
-            ReadJournal.newBuilder()
-                .setJournal(cached.getJournal())
-                .setPosition(cached.getPosition()));
+    JournalPage next = rollCallAfter(cached);
     assertThat(next.getContinues()).isFalse();
     assertThat(next.getRecords(0).getState()).isEqualTo(JournalRecord.State.STATE_UNAVAILABLE);
     assertThat(group.applyEntry(put("redis/0/new", ""), prepare(attempt(9, "x"), read(LAST))))
@@ -241,6 +278,26 @@ final class FlushStepsTest {
     group.apply(
         resolve(FLUSH, CommandResult.newBuilder().addLocks(SlotLock.getDefaultInstance()).build()));
     assertThat(group.value(LAST)).isEqualTo("old");
+  }
+
+  @Test
+  void aKeyThatWasCachedUnderAnEarlierReadLockIsInvalidated() {
+    Attempt reader = attempt(1, "x");
+    CommandResult readLock = group.apply(prepare(reader, read(LAST)));
+    assertThat(lock().getStatus()).isEqualTo(STATUS_IN_PROGRESS);
+    JournalPage cached = rollCall(group, ReadJournal.newBuilder());
+    assertThat(cached.getRecords(0).getState()).isEqualTo(JournalRecord.State.STATE_PRESENT);
+
+    group.apply(resolve(reader, readLock));
+    assertThat(lock().getStatus()).isEqualTo(STATUS_OK);
+
+    assertThat(rollCallAfter(cached).getContinues()).isFalse();
+  }
+
+  private JournalPage rollCallAfter(JournalPage last) {
+    return rollCall(
+        group,
+        ReadJournal.newBuilder().setJournal(last.getJournal()).setPosition(last.getPosition()));
   }
 
   private static Command largeLock() {

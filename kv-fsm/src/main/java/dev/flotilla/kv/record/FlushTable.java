@@ -4,10 +4,15 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.range.KeyInterval;
 import java.util.Arrays;
+import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.NavigableSet;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +23,11 @@ import org.jspecify.annotations.Nullable;
 public final class FlushTable {
   private final IntPredicate owned;
   private final NavigableMap<byte[], FlushLock> locks = new TreeMap<>(Arrays::compareUnsigned);
-  private final NavigableMap<Integer, Tombstone> tombstones = new TreeMap<>();
+  private final Map<Integer, Tombstone> tombstones = new HashMap<>();
+  private final NavigableSet<Integer> slotsByAge =
+      new TreeSet<>(
+          Comparator.<Integer>comparingLong(slot -> tombstone(slot).createdAtMillis())
+              .thenComparingInt(slot -> slot));
 
   FlushTable(IntPredicate owned) {
     this.owned = owned;
@@ -27,6 +36,7 @@ public final class FlushTable {
   void clear() {
     locks.clear();
     tombstones.clear();
+    slotsByAge.clear();
   }
 
   void replaceLock(byte[] recordKey, @Nullable FlushLock after) {
@@ -34,7 +44,11 @@ public final class FlushTable {
   }
 
   void replaceTombstone(int slot, @Nullable Tombstone after) {
+    slotsByAge.remove(slot);
     tombstones.compute(slot, (_, _) -> after);
+    if (after != null) {
+      slotsByAge.add(slot);
+    }
   }
 
   public @Nullable FlushLock lock(byte[] recordKey) {
@@ -94,14 +108,12 @@ public final class FlushTable {
     return tombstones.isEmpty() ? Tombstone.NONE : tombstones.getOrDefault(slot, Tombstone.NONE);
   }
 
-  /** Returns the lowest of the given slots that has a tombstone, or -1. */
-  public int firstTombstone(IntPredicate slots) {
-    for (int slot : tombstones.keySet()) {
-      if (slots.test(slot)) {
-        return slot;
-      }
-    }
-    return -1;
+  /**
+   * Returns the slots that have a tombstone, the oldest first. In plain slot order, each new flush
+   * would send the sweep back to the slots that it has already emptied.
+   */
+  public Collection<Integer> slotsByAge() {
+    return Collections.unmodifiableCollection(slotsByAge);
   }
 
   /** Returns whether the key's slot may store flushed records of the key's database. */

@@ -143,8 +143,8 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
   }
 
   /**
-   * Returns how many times the watch has started. Changes can be lost only before a start; a watch
-   * that merely lags loses none.
+   * Returns how many times the watch has started or has seen a large flush. Changes can be missing
+   * only at those times; a watch that merely lags loses none.
    */
   public long watchStarts() {
     return watchStarts;
@@ -316,6 +316,7 @@ public final class TrackedKeys implements OnDemandWatch.Listener {
       ByteString key = event.getKv().getKey();
       if (event.getFlushed()) {
         lastGapClock = clock.incrementAndGet(); // outdates the reads in flight
+        watchStarts++; // A live import would otherwise wait for the names of the flushed keys.
         invalidateAllClients();
         continue;
       }

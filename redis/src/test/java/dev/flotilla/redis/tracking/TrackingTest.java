@@ -85,6 +85,7 @@ class TrackingTest {
 
     assertThat(ReplyText.of(client.take())).contains(FORGET_ALL);
     assertThat(redis.groups.storedKeys("redis/0/")).isPositive();
+    assertThat(other.engine.trackedKeys().watchStarts()).isGreaterThan(1);
   }
 
   @Test

@@ -191,7 +191,11 @@ public final class FlotillaChanges implements ChangeFeed {
     private void recordChange(Event change) {
       ByteString stored = change.getKv().getKey();
       int database = RedisKeys.databaseOf(stored);
-      if (database >= 0) {
+      if (change.getFlushed()) {
+        // The keys' own events may follow after the export has ended.
+        batch.lossReason = "The source was flushed";
+        batch.hasWrites = true;
+      } else if (database >= 0) {
         // Copy the key, so that it does not keep the event's value in memory.
         ByteString key =
             ByteString.copyFrom(stored.substring(RedisKeys.prefix(database).size()).toByteArray());
