@@ -179,7 +179,7 @@ final class TypedKeyTest {
             until("k", -1),
             until("k", TxnLimits.MAX_EXPIRES_AT_MILLIS + 1),
             with(until("k", 5), put -> put.setTtlMillis(5)),
-            with(put("k", "v"), put -> put.setTypeValue(6)),
+            with(put("k", "v"), put -> put.setTypeValue(100)),
             create("k", "not in a transaction", content(1, "x")),
             change("k", "not in a transaction"),
             txn(with(put("k", "v"), put -> put.addEdits(content(1, "x")))),

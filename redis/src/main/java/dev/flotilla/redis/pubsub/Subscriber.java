@@ -9,7 +9,6 @@ import dev.flotilla.redis.command.SessionAction;
 import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.InputLimits;
 import dev.flotilla.redis.resp.Reply;
-import dev.flotilla.redis.runtime.EngineEvents;
 import dev.flotilla.redis.syntax.Glob;
 import dev.flotilla.redis.view.RedisLimit;
 import java.util.ArrayDeque;
@@ -98,9 +97,14 @@ public final class Subscriber {
     }
   }
 
+  /** Reports a command that a limit has refused. */
+  public interface LimitListener {
+    void limitExceeded(RedisLimit limit, String command, ByteString key, String error);
+  }
+
   private final Broker broker;
   private final Connection connection;
-  private final EngineEvents events;
+  private final LimitListener limits;
   private final Set<Topic> topics = new LinkedHashSet<>();
   private final Deque<Change> changes = new ArrayDeque<>(1);
   private boolean changing;
@@ -128,8 +132,8 @@ public final class Subscriber {
    * Creates a subscriber. Any thread may call this constructor, because it does not modify the
    * broker.
    */
-  public Subscriber(Broker broker, Connection connection, EngineEvents events) {
-    this.events = events;
+  public Subscriber(Broker broker, Connection connection, LimitListener limits) {
+    this.limits = limits;
     this.broker = broker;
     this.connection = connection;
   }
@@ -386,7 +390,7 @@ public final class Subscriber {
   }
 
   private Reply refuse(RedisLimit limit, String error) {
-    events.limitExceeded(limit, runningName, ByteString.EMPTY, error);
+    limits.limitExceeded(limit, runningName, ByteString.EMPTY, error);
     return Reply.error(error);
   }
 }

@@ -39,7 +39,7 @@ final class SessionSubscriptions {
     if (engineSide == null) {
       PushChannel channel = channelFactory.get();
       engineSide =
-          new EngineSide(channel, new Subscriber(context.broker(), channel, context.events()));
+          new EngineSide(channel, new Subscriber(context.broker(), channel, context.events()::limitExceeded));
     }
     EngineSide target = engineSide;
     Consumer<Reply> onReply =

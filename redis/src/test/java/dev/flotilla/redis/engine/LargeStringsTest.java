@@ -1,5 +1,6 @@
 package dev.flotilla.redis.engine;
 
+import dev.flotilla.slot.Slots;
 import static dev.flotilla.redis.resp.Reply.bulk;
 import static org.assertj.core.api.Assertions.assertThat;
 
@@ -60,7 +61,9 @@ final class LargeStringsTest {
   void theseCommandsFetchNoValue(String lines) {
     List<Reply> replies = redis.pipeline(lines.split(";"));
 
-    assertThat(redis.groups.answeredBytes).isLessThan(2_000);
+    // Each group answers a flush with a bitmap of its slots.
+    int bitmapBytes = lines.equals("FLUSHDB") ? MemoryGroups.COUNT * Slots.COUNT / 8 : 0;
+    assertThat(redis.groups.answeredBytes).isLessThan(2_000 + bitmapBytes);
     RedisFixture fetching = new RedisFixture();
     Client old = fetching.addBalancerAtLevel(Levels.V0_4).connect();
     old.call("SET", "big", LARGE, "EX", "1000");
