@@ -7,6 +7,7 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.slot.Slots;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -41,7 +42,7 @@ public final class CutDecisions {
       }
     }
     // A flush's lock covers all slots of its old group, which the restore may divide.
-    Map<KvCopy, Integer> byGroup = new HashMap<>();
+    Map<KvCopy, Integer> byGroup = new LinkedHashMap<>();
     for (int slot = 0; slot < Slots.COUNT; slot++) {
       Optional<KvCopy> copy = source.apply(slot);
       if (copy.isPresent() && copy.get().owns(slot)) {

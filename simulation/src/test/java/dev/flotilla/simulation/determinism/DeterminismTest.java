@@ -99,6 +99,7 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/backup/restore/SnapshotSource", "reads a real file");
     OUTSIDE.put("dev/flotilla/backup/grpc/GrpcRecoveryPorts", "waits for a real cluster");
     OUTSIDE.put("dev/flotilla/control/cluster/Diagnosis", "explains a real cluster to people");
+    OUTSIDE.put("dev/flotilla/control/cluster/Installation", "names a real cluster's files");
     OUTSIDE.put("dev/flotilla/simulation/SimulateCommand", "tells people how fast it goes");
   }
 
